@@ -254,7 +254,7 @@ public sealed partial class GrpcReadTests
         Assert.Equal(StatusCode.DeadlineExceeded, answer.Status);
         Assert.Equal(StatusCode.DeadlineExceeded, (await host.Client.CallAsync(
             GrpcWireClient.Service + "Fetch", new FetchRequest { Topic = "t", WaitMs = 20_000 }, ("grpc-timeout", "100m"))).Status);
-        Assert.Equal(0, host.Broker.Waiting);
+        await Eventually.TrueAsync(() => host.Broker.Waiting == 0); // the gRPC library answers first, and cancels the call afterwards
     }
 
     [Fact]
