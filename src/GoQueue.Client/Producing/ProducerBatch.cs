@@ -78,8 +78,8 @@ internal sealed partial class ProducerBatch(PartitionQueue partition, PriorityLa
     {
         ReadOnlyMemory<byte>? key = message.Key;
         ReadOnlyMemory<byte>? value = message.Value;
-        Span<byte> id = stackalloc byte[message.MessageId is null ? 0 : RecordId.MaxBytes];
-        id = id[..Encoding.UTF8.GetBytes(message.MessageId ?? string.Empty, id)]; // checked when the partition was chosen
+        Span<byte> id = stackalloc byte[RecordId.MaxBytes];
+        id = id[..(message.MessageId is { } text ? Encoding.UTF8.GetBytes(text, id) : 0)]; // checked when the partition was chosen
         if (!builder!.TryAppend(
                 timestamp,
                 key.GetValueOrDefault().Span,
@@ -105,7 +105,7 @@ internal sealed partial class ProducerBatch(PartitionQueue partition, PriorityLa
         IsOvertaken = false;
         if (bytes is null)
         {
-            bytes = builder!.Build(new ProducerId(identity.Id), identity.Epoch, sequence);
+            bytes = builder!.Finish(new ProducerId(identity.Id), identity.Epoch, sequence);
             context.Counters.BufferTaken();
             ReturnBuilder();
             return;

@@ -1,5 +1,3 @@
-using System.Buffers;
-
 namespace GoQueue.Core;
 
 /// <summary>
@@ -9,6 +7,7 @@ namespace GoQueue.Core;
 public sealed class PooledBytes(int initialCapacity) : IDisposable
 {
     private byte[] array = [];
+    private int firstCapacity = initialCapacity;
 
     /// <summary>Bytes in use.</summary>
     public int Length { get; private set; }
@@ -37,6 +36,23 @@ public sealed class PooledBytes(int initialCapacity) : IDisposable
         Length = length;
     }
 
+    /// <summary>
+    /// The bytes as a buffer, whose reference is the caller's; none are left here. Where they fill half of the array it goes with them, and the next one is as long from the start; else they are copied.
+    /// </summary>
+    public SharedBuffer Take()
+    {
+        int length = Length;
+        Length = 0;
+        if (length <= array.Length / 2)
+        {
+            return SharedBuffer.CopyOf(array.AsSpan(0, length));
+        }
+
+        SharedBuffer taken = new(array, length);
+        (array, firstCapacity) = ([], length);
+        return taken;
+    }
+
     public void Dispose()
     {
         byte[] returned = array;
@@ -44,18 +60,18 @@ public sealed class PooledBytes(int initialCapacity) : IDisposable
         Length = 0;
         if (returned.Length > 0)
         {
-            ArrayPool<byte>.Shared.Return(returned);
+            BufferPool.OfThisProcess.Return(returned);
         }
     }
 
     private void Grow(int needed)
     {
         int doubled = (int)Math.Min(2L * array.Length, Array.MaxLength);
-        byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(Math.Max(needed, doubled), initialCapacity));
+        byte[] larger = BufferPool.OfThisProcess.Rent(Math.Max(Math.Max(needed, doubled), firstCapacity));
         array.AsSpan(0, Length).CopyTo(larger);
         if (array.Length > 0)
         {
-            ArrayPool<byte>.Shared.Return(array);
+            BufferPool.OfThisProcess.Return(array);
         }
 
         array = larger;

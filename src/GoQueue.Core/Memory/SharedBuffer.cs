@@ -1,5 +1,3 @@
-using System.Buffers;
-
 namespace GoQueue.Core;
 
 /// <summary>
@@ -15,8 +13,10 @@ public sealed class SharedBuffer : IDisposable
     private byte[]? array;
     private int references = 1;
 
-    private SharedBuffer(byte[] array, int length)
+    /// <param name="array">Of <see cref="BufferPool.OfThisProcess"/>; taken over.</param>
+    internal SharedBuffer(byte[] array, int length)
     {
+        Interlocked.Add(ref held, array.Length);
         this.array = array;
         Length = length;
     }
@@ -48,9 +48,7 @@ public sealed class SharedBuffer : IDisposable
     public static SharedBuffer Rent(int length)
     {
         Invariant.Check(length >= 0, "a buffer has no negative length");
-        byte[] array = ArrayPool<byte>.Shared.Rent(Math.Max(length, 1));
-        Interlocked.Add(ref held, array.Length);
-        return new SharedBuffer(array, length);
+        return new SharedBuffer(BufferPool.OfThisProcess.Rent(length), length);
     }
 
     public static SharedBuffer CopyOf(ReadOnlySpan<byte> bytes)
@@ -108,7 +106,7 @@ public sealed class SharedBuffer : IDisposable
 #if DEBUG
         bytes.AsSpan().Fill(0xDB); // a use after return shows at once as a bad CRC
 #endif
-        ArrayPool<byte>.Shared.Return(bytes);
+        BufferPool.OfThisProcess.Return(bytes);
     }
 
     /// <summary>The same as <see cref="Release"/>, so that <c>using</c> gives up the holder's reference.</summary>

@@ -169,13 +169,21 @@ public sealed class RecordBatchBuilder : IDisposable
     /// records can be built again under another identity. Records that do not get smaller by compression are left plain.
     /// </summary>
     /// <param name="producerId">Or <see cref="ProducerId.None"/>, then epoch and sequence are -1.</param>
-    public SharedBuffer Build(ProducerId producerId, short producerEpoch, int baseSequence)
+    public SharedBuffer Build(ProducerId producerId, short producerEpoch, int baseSequence) => Build(producerId, producerEpoch, baseSequence, keepsRecords: true);
+
+    /// <summary>As <see cref="Build(ProducerId, short, int)"/>, for the last time, which saves a copy: <see cref="Reset"/> has to follow.</summary>
+    public SharedBuffer Finish(ProducerId producerId, short producerEpoch, int baseSequence) => Build(producerId, producerEpoch, baseSequence, keepsRecords: false);
+
+    public void Dispose() => bytes.Dispose();
+
+    private SharedBuffer Build(ProducerId producerId, short producerEpoch, int baseSequence, bool keepsRecords)
     {
         Invariant.Check(Count > 0, "a batch has a record");
-        SharedBuffer batch = CopyRecords(out CompressionCodec usedCodec);
+        SharedBuffer? compressed = codec == CompressionCodec.None ? null : BatchCompression.CompressAfter(RecordBatchLayout.HeaderSize, codec, bytes.Span[RecordBatchLayout.HeaderSize..]);
+        SharedBuffer batch = compressed ?? (keepsRecords ? SharedBuffer.CopyOf(bytes.Span) : bytes.Take());
         RecordBatchHeaderFields fields = new()
         {
-            Attributes = AttributesOf(usedCodec),
+            Attributes = AttributesOf(compressed is null ? CompressionCodec.None : codec),
             LastOffsetDelta = Count - 1,
             BaseTimestamp = baseTimestamp!.Value,
             MaxTimestamp = maxTimestamp,
@@ -188,30 +196,11 @@ public sealed class RecordBatchBuilder : IDisposable
         return batch;
     }
 
-    public void Dispose() => bytes.Dispose();
-
     private void Added(UnixMillis timestamp)
     {
         baseTimestamp ??= timestamp.Value;
         maxTimestamp = Math.Max(maxTimestamp, timestamp.Value);
         Count++;
-    }
-
-    private SharedBuffer CopyRecords(out CompressionCodec usedCodec)
-    {
-        usedCodec = CompressionCodec.None;
-        ReadOnlySpan<byte> records = bytes.Span[RecordBatchLayout.HeaderSize..];
-        if (codec != CompressionCodec.None)
-        {
-            SharedBuffer? compressed = BatchCompression.CompressAfter(RecordBatchLayout.HeaderSize, codec, records);
-            if (compressed is not null)
-            {
-                usedCodec = codec;
-                return compressed;
-            }
-        }
-
-        return SharedBuffer.CopyOf(bytes.Span);
     }
 
     private short AttributesOf(CompressionCodec usedCodec)
@@ -266,7 +255,9 @@ public sealed class RecordBatchBuilder : IDisposable
 
         if (!messageId.IsEmpty)
         {
-            at += WriteNullable(destination[at..], RecordId.HeaderKey, isNull: false);
+            destination[at++] = (byte)(RecordId.HeaderKey.Length * 2); // its length as a varint
+            RecordId.HeaderKey.CopyTo(destination[at..]);
+            at += RecordId.HeaderKey.Length;
             at += WriteNullable(destination[at..], messageId, isNull: false);
         }
 

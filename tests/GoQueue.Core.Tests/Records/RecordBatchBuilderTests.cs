@@ -29,6 +29,29 @@ public class RecordBatchBuilderTests
         TestBatches.AssertSame(Shapes, TestBatches.Decode(batch));
     }
 
+    [Theory]
+    [InlineData(CompressionCodec.None)]
+    [InlineData(CompressionCodec.Lz4)]
+    public void A_finished_batch_is_the_built_one_and_the_next_do_not_touch_it(CompressionCodec codec)
+    {
+        using RecordBatchBuilder builder = new();
+        List<(SharedBuffer Built, SharedBuffer Finished)> batches = [];
+        foreach (int length in new[] { 100_000, 90_000, 10, 100_000, 3000 })
+        {
+            builder.Reset(codec: codec);
+            Assert.True(builder.TryAppend(new UnixMillis(1), [], Enumerable.Repeat((byte)batches.Count, length).ToArray(), 1 << 20));
+            batches.Add((builder.Build(new ProducerId(7), 1, 0), builder.Finish(new ProducerId(7), 1, 0)));
+        }
+
+        foreach ((SharedBuffer built, SharedBuffer finished) in batches)
+        {
+            Assert.Equal(built.Span, finished.Span);
+            Assert.InRange(finished.Capacity, finished.Length, codec == CompressionCodec.None ? 2 * finished.Length : int.MaxValue);
+            built.Release();
+            finished.Release();
+        }
+    }
+
     [Fact]
     public void The_header_says_what_was_built()
     {
