@@ -141,8 +141,15 @@ internal sealed partial class PartitionLoop
 
     /// <summary>Of the batch that was judged last; null when it had none.</summary>
     /// <param name="stored">Where it begins, and its time: that of a message which the same batch repeats.</param>
-    private RepeatedMessage[]? TakeRepeats(Offset stored, UnixMillis timestamp) =>
-        repeats.Count == 0 ? null : [.. repeats.Select(repeat => repeat.Offset < stored ? repeat : repeat with { Timestamp = timestamp })];
+    private RepeatedMessage[]? TakeRepeats(Offset stored, UnixMillis timestamp)
+    {
+        for (int i = 0; i < repeats.Count; i++)
+        {
+            repeats[i] = repeats[i].Offset < stored ? repeats[i] : repeats[i] with { Timestamp = timestamp };
+        }
+
+        return repeats.Count == 0 ? null : [.. repeats];
+    }
 
     /// <summary>Of a batch that an idempotent producer sent again: its first attempt left out the messages whose ids lie before it.</summary>
     private RepeatedMessage[]? RepeatsOf(PublishOperation operation, Offset stored)

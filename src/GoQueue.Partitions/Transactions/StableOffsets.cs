@@ -27,7 +27,7 @@ public sealed class StableOffsets
             return highWatermark;
         }
 
-        int at = Array.FindLastIndex(steps, step => step.From <= highWatermark);
+        int at = StepOf(highWatermark);
         return at < 0 ? Offset.Zero : steps[at].FirstOpen.IsNone ? highWatermark : Offset.Min(highWatermark, steps[at].FirstOpen);
     }
 
@@ -37,10 +37,22 @@ public sealed class StableOffsets
     /// <summary>Without what no high watermark asks for any more.</summary>
     internal StableOffsets Since(Offset highWatermark)
     {
-        int at = Array.FindLastIndex(steps, step => step.From <= highWatermark);
+        int at = StepOf(highWatermark);
         return at >= 0 && at == steps.Length - 1 && steps[at].FirstOpen.IsNone ? All
             : at > 0 ? new StableOffsets(steps[at..])
             : this;
+    }
+
+    /// <summary>The last one that has begun; -1 when none has.</summary>
+    private int StepOf(Offset highWatermark)
+    {
+        int at = steps.Length - 1;
+        while (at >= 0 && steps[at].From > highWatermark)
+        {
+            at--;
+        }
+
+        return at;
     }
 
     private readonly record struct Step(Offset From, Offset FirstOpen);
