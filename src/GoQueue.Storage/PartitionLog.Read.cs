@@ -1,5 +1,6 @@
 using GoQueue.Core;
 using GoQueue.Core.Records;
+using GoQueue.Storage.Directories;
 using GoQueue.Storage.Segments;
 
 namespace GoQueue.Storage;
@@ -10,8 +11,8 @@ public sealed partial class PartitionLog
     /// <summary>Slack over the asked bytes for the batches between an index entry and the wanted offset.</summary>
     private const int ReadSlackBytes = 16 * 1024;
 
-    /// <summary>Who asks for so much reads on: what follows is fetched meanwhile.</summary>
-    private const int PrefetchFromBytes = 256 * 1024;
+    /// <summary>Who asks for so much reads on: past the page cache, or with what follows being fetched into it meanwhile.</summary>
+    private const int LargeReadBytes = 256 * 1024;
 
     /// <summary>A look-up that has to walk farther than this from its index entry has a damaged index, which is then rebuilt.</summary>
     private const int MaxWalkBytes = 4 * 1024 * 1024;
@@ -134,16 +135,19 @@ public sealed partial class PartitionLog
             return LogRead.Nothing(from);
         }
 
-        if (wanted >= PrefetchFromBytes && position + wanted < size)
+        // What was written past the page cache is not in it before somebody has read it, and most is read once (ADR 0012).
+        bool isFirstLarge = wanted >= LargeReadBytes && options.WriteThrough && !segment.Verified.Contains(position + (wanted / 2), position + (wanted / 2) + 1);
+        if (wanted >= LargeReadBytes && !isFirstLarge && position + wanted < size)
         {
             segment.File.Prefetch(position + wanted, Math.Min(wanted, size - position - wanted)); // while this part is read and sent
         }
 
-        SharedBuffer buffer = SharedBuffer.Rent(wanted);
+        SharedBuffer buffer = SharedBuffer.Rent(wanted + (isFirstLarge ? ILogFile.ReadThroughSlackBytes : 0));
         try
         {
-            buffer.Truncate(segment.File.Read(position, buffer.Span));
-            BatchRun run = new(buffer.Span, position, size, from, limit, maxBytes, MayHaveGaps(segment));
+            (int start, int length) = isFirstLarge ? segment.File.ReadThrough(position, wanted, buffer.Span) : (0, segment.File.Read(position, buffer.Span));
+            BufferSlice read = new(buffer, start, length);
+            BatchRun run = new(read.Span, position, size, from, limit, maxBytes, MayHaveGaps(segment));
             long resume = ResumePosition(segment, from);
             bool isMisled = run.Status == RunStatus.Bad && position > resume; // by a stale index entry, or the batch is damaged: walk and see
             if (run.Status == RunStatus.NeedsMore || isMisled)
@@ -153,7 +157,7 @@ public sealed partial class PartitionLog
                 return ReadFarther(segment, isMisled ? resume : run.NeededAt, from, limit, maxBytes);
             }
 
-            return Finish(segment, ref buffer, position, run, from);
+            return Finish(segment, read, position, run, from);
         }
         finally
         {
@@ -187,7 +191,7 @@ public sealed partial class PartitionLog
                 {
                     buffer.Truncate(segment.File.Read(position, buffer.Span));
                     BatchRun run = new(buffer.Span, position, size, from, limit, maxBytes, MayHaveGaps(segment));
-                    return run.Status == RunStatus.NeedsMore ? Corrupt(segment, from, position) : Finish(segment, ref buffer, position, run, from);
+                    return run.Status == RunStatus.NeedsMore ? Corrupt(segment, from, position) : Finish(segment, new BufferSlice(buffer, 0, buffer.Length), position, run, from);
                 }
                 finally
                 {
@@ -205,7 +209,7 @@ public sealed partial class PartitionLog
         }
     }
 
-    private LogRead Finish(Segment segment, ref SharedBuffer buffer, long position, in BatchRun run, Offset from)
+    private LogRead Finish(Segment segment, in BufferSlice read, long position, in BatchRun run, Offset from)
     {
         if (run.Status == RunStatus.Bad)
         {
@@ -216,7 +220,7 @@ public sealed partial class PartitionLog
         Offset next = run.Next;
         if (length > 0 && !segment.Verified.Contains(position + run.Start, position + run.Start + length))
         {
-            length = Verify(buffer.Span.Slice(run.Start, length), ref next);
+            length = Verify(read.Span.Slice(run.Start, length), ref next);
             segment.Verified.Add(position + run.Start, position + run.Start + length);
             if (length == 0)
             {
@@ -224,7 +228,7 @@ public sealed partial class PartitionLog
             }
         }
 
-        return length == 0 ? LogRead.Nothing(from) : new LogRead(null, [new BufferSlice(buffer.Retain(), run.Start, length)], next);
+        return length == 0 ? LogRead.Nothing(from) : new LogRead(null, [new BufferSlice(read.Buffer.Retain(), read.Start + run.Start, length)], next);
     }
 
     /// <summary>Bytes of the sound batches at the beginning; <paramref name="next"/> follows when that is not all.</summary>

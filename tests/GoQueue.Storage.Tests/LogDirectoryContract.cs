@@ -122,6 +122,23 @@ public abstract class LogDirectoryContract : IDisposable
     }
 
     [Fact]
+    public void A_read_past_the_cache_gives_the_same_bytes_from_anywhere_and_ends_with_the_file()
+    {
+        Random random = new(7);
+        byte[] all = new byte[300_001];
+        random.NextBytes(all);
+        using ILogFile file = Directory.Create("read");
+        file.Write(0, all); // and not flushed
+        foreach ((int position, int length) in new[] { (0, 4096), (1, 4096), (4095, 2), (0, all.Length), (290_000, 10_001), (290_000, 20_000), (all.Length, 100) }
+            .Concat(Enumerable.Range(0, 50).Select(_ => (random.Next(all.Length), random.Next(1, 100_000)))))
+        {
+            Span<byte> room = new byte[length + ILogFile.ReadThroughSlackBytes];
+            (int start, int read) = file.ReadThrough(position, length, room);
+            Assert.Equal(all.AsSpan(position, Math.Min(length, all.Length - position)), room.Slice(start, read));
+        }
+    }
+
+    [Fact]
     public void Entries_are_listed_in_ordinal_order_with_their_lengths()
     {
         foreach (string name in new[] { "b", "B", "a" })

@@ -14,6 +14,29 @@ public sealed class PartitionLogTests : IDisposable
     public void Dispose() => folder.Dispose();
 
     [Fact]
+    public void Large_reads_of_real_files_give_what_was_written_the_first_time_and_again()
+    {
+        using GoQueue.Testing.TempFolder real = new();
+        using PartitionLog large = PartitionLog.Open(new PhysicalLogDirectory(real.Path), Batches.Log, new PartitionLogOptions { SegmentBytes = 2 << 20, TailCacheBytes = 0 }, Batches.Now);
+        byte[] written = [.. Enumerable.Range(0, 300).SelectMany(i => large.AppendOne(valueBytes: 10_000 + i))];
+        large.Flush();
+        for (int round = 0; round < 2; round++)
+        {
+            List<byte> read = [];
+            for (Offset at = Offset.Zero; at < large.EndOffset;)
+            {
+                LogRead part = large.Read(at, large.EndOffset, 400_000);
+                BufferSlice slice = Assert.Single(part.Slices);
+                read.AddRange(slice.Span);
+                slice.Buffer.Release();
+                at = part.NextOffset;
+            }
+
+            Assert.True(written.SequenceEqual(read));
+        }
+    }
+
+    [Fact]
     public void What_was_appended_is_read_back_from_the_cache_and_from_disk()
     {
         foreach (long cacheBytes in new long[] { 0, 1 << 20 })

@@ -10,7 +10,7 @@ namespace GoQueue.Storage.Directories;
 /// </summary>
 /// <remarks>
 /// Why: data that is flushed before it is acknowledged gains nothing from the cache, and copying it into fresh pages was a third of the broker's CPU
-/// time (ADR 0012). Readers go through the cache; the kernel keeps both views the same. A block is rewritten with the same beginning, so a cut
+/// time (ADR 0012). The kernel keeps the cache's view the same. A block is rewritten with the same beginning, so a cut
 /// in the middle of a write leaves old data as it was, exactly as with cached writes. One writer at a time.
 /// </remarks>
 internal sealed class DirectWriter : IDisposable
@@ -34,7 +34,7 @@ internal sealed class DirectWriter : IDisposable
 
     /// <summary>Null when the platform or the file system has no such writes.</summary>
     public static DirectWriter? TryOpen(SafeFileHandle file) =>
-        Posix.OpenDirect(file) is { } direct ? new DirectWriter(file, direct) : null;
+        Posix.OpenDirect(file, FileAccess.Write) is { } direct ? new DirectWriter(file, direct) : null;
 
     /// <summary>Something else wrote to the file: what its last block holds is not known any more.</summary>
     public void Forget() => lastBlockStart = -1;

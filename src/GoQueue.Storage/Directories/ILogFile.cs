@@ -3,10 +3,17 @@ namespace GoQueue.Storage.Directories;
 /// <summary>One open file. Writes go where they are told; nothing is durable before <see cref="Flush"/>. Reads may run beside writes.</summary>
 public interface ILogFile : IDisposable
 {
+    /// <summary>A device reads whole blocks, and to the beginning of one in the memory.</summary>
+    const int ReadThroughSlackBytes = 3 * DirectWriter.BlockBytes;
+
     long Length { get; }
 
     /// <summary>Reads up to the end of the file; returns the bytes read, which is less than asked only at the end.</summary>
     int Read(long position, Span<byte> destination);
+
+    /// <summary>As <see cref="Read"/>, for much data that is unlikely to be in the system's cache or to be wanted again: it may go past it. Returns where in the room the bytes are.</summary>
+    /// <param name="room">Has <see cref="ReadThroughSlackBytes"/> more than the length.</param>
+    (int Start, int Length) ReadThrough(long position, int length, Span<byte> room) => (0, Read(position, room[..length]));
 
     void Write(long position, ReadOnlySpan<byte> data);
 

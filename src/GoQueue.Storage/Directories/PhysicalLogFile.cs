@@ -77,6 +77,12 @@ internal sealed class PhysicalLogFile : ILogFile
         return total;
     }
 
+    public (int Start, int Length) ReadThrough(long position, int length, Span<byte> room)
+    {
+        using Use use = new(this);
+        return DirectReader.TryRead(use.Handle, position, length, room, out int start) ? (start, length) : (0, Read(position, room[..length]));
+    }
+
     public void Write(long position, ReadOnlySpan<byte> data)
     {
         using Use use = new(this, isChange: true);
@@ -335,7 +341,7 @@ internal sealed class PhysicalLogFile : ILogFile
 
         try
         {
-            direct ??= files.Open(Path, () => DirectWriter.TryOpen(file));
+            direct ??= OpenDirect(file);
             isDirectRefused = direct?.TryWrite(position, data) != true;
             return !isDirectRefused;
         }
@@ -349,6 +355,8 @@ internal sealed class PhysicalLogFile : ILogFile
             throw new DiskFullException(Path, full);
         }
     }
+
+    private DirectWriter? OpenDirect(SafeFileHandle file) => files.Open(Path, () => DirectWriter.TryOpen(file));
 
     private void SetLength(SafeFileHandle file, long length)
     {

@@ -87,9 +87,9 @@ internal static partial class Posix
         }
     }
 
-    /// <summary>The same file again for writes past the page cache; null when the platform or the file system has none.</summary>
+    /// <summary>The same file again for writes or reads past the page cache; null when the platform or the file system has none.</summary>
     /// <exception cref="IOException">The system has no handle left.</exception>
-    public static SafeFileHandle? OpenDirect(SafeFileHandle file)
+    public static SafeFileHandle? OpenDirect(SafeFileHandle file, FileAccess access)
     {
         int flag = RuntimeInformation.ProcessArchitecture switch
         {
@@ -102,7 +102,7 @@ internal static partial class Posix
             return null;
         }
 
-        int descriptor = Open($"/proc/self/fd/{file.DangerousGetHandle()}", WriteOnlyCloseOnExec | flag);
+        int descriptor = Open($"/proc/self/fd/{file.DangerousGetHandle()}", (access == FileAccess.Read ? ReadOnlyCloseOnExec : WriteOnlyCloseOnExec) | flag);
         if (descriptor >= 0)
         {
             return new SafeFileHandle(descriptor, ownsHandle: true);

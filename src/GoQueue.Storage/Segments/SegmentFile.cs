@@ -63,6 +63,12 @@ internal sealed class SegmentFile : ILogFile
         return IsOwn() ? read : 0;
     }
 
+    public (int Start, int Length) ReadThrough(long position, int length, Span<byte> room)
+    {
+        (int Start, int Length) read = file.ReadThrough(position + SegmentHeader.Size, length, room);
+        return IsOwn() ? read : default;
+    }
+
     public void Write(long position, ReadOnlySpan<byte> data) => file.Write(position + SegmentHeader.Size, data);
 
     public void Write(long position, IReadOnlyList<ReadOnlyMemory<byte>> data) => file.Write(position + SegmentHeader.Size, data);
