@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using GoQueue.Cli.Hosting;
 using GoQueue.Client;
 
@@ -19,6 +18,9 @@ internal sealed class LoadSender
 
     // After this long without room the waiting path is asked, which tells why.
     private const int NoRoomPatience = 20_000;
+
+    // Hexadecimal, of the number of a message in its partition.
+    private const int IdDigits = 10;
 
     private readonly LoadPlan plan;
     private readonly int number;
@@ -181,6 +183,15 @@ internal sealed class LoadSender
     {
         long sequence = sequences[partition]++;
         new StampedPayload(number, sequence, due).WriteTo(value);
-        return new ProducerMessage { Value = value, Partition = partition, MessageId = plan.HasIds ? string.Concat(idsOf[partition], sequence.ToString(CultureInfo.InvariantCulture)) : null };
+        return new ProducerMessage { Value = value, Partition = partition, MessageId = plan.HasIds ? IdOf(partition, sequence) : null };
     }
+
+    private string IdOf(int partition, long sequence) => string.Create(idsOf[partition].Length + IdDigits, (Start: idsOf[partition], Sequence: sequence), static (text, id) =>
+    {
+        id.Start.CopyTo(text);
+        for (int digit = 0; digit < IdDigits; digit++)
+        {
+            text[^(digit + 1)] = "0123456789abcdef"[(int)(id.Sequence >> (4 * digit)) & 15];
+        }
+    });
 }

@@ -61,11 +61,8 @@ public static class Murmur3
             bytes = bytes[16..];
         }
 
-        Span<byte> tail = stackalloc byte[16];
-        tail.Clear();
-        bytes.CopyTo(tail);
-        high ^= MixHigh(BinaryPrimitives.ReadUInt64LittleEndian(tail[8..])); // of zeros it is zero
-        low ^= MixLow(BinaryPrimitives.ReadUInt64LittleEndian(tail));
+        high ^= bytes.Length > 8 ? MixHigh(ReadWord(bytes[8..])) : 0;
+        low ^= MixLow(ReadWord(bytes)); // of zero it is zero
 
         low ^= length;
         high ^= length;
@@ -76,6 +73,15 @@ public static class Murmur3
         low += high;
         return (low, high + low);
     }
+
+    /// <summary>The first eight bytes, little-endian, with zeros for those that are not there. Reads that overlap save a loop and a copy.</summary>
+    private static ulong ReadWord(ReadOnlySpan<byte> bytes) => bytes.Length switch
+    {
+        >= 8 => BinaryPrimitives.ReadUInt64LittleEndian(bytes),
+        >= 4 => BinaryPrimitives.ReadUInt32LittleEndian(bytes) | ((ulong)BinaryPrimitives.ReadUInt32LittleEndian(bytes[^4..]) << (8 * (bytes.Length - 4))),
+        > 0 => bytes[0] | ((ulong)bytes[bytes.Length / 2] << (8 * (bytes.Length / 2))) | ((ulong)bytes[^1] << (8 * (bytes.Length - 1))),
+        _ => 0,
+    };
 
     private static ulong MixLow(ulong word) => BitOperations.RotateLeft(word * Wide1, 31) * Wide2;
 

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace GoQueue.Core.Records;
 
 /// <summary>
@@ -101,6 +103,7 @@ internal struct RecordFrame
     }
 
     /// <summary>A length (-1 = null) and that many bytes.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool TryReadNullable(ReadOnlySpan<byte> record, ref int at, out int start, out int length)
     {
         if (!Varint.TryRead(record[at..], out length, out int consumed) || length < -1 || length > record.Length - at - consumed)

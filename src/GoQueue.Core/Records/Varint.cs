@@ -74,7 +74,20 @@ public static class Varint
     }
 
     /// <summary>Reads a 64-bit value. False when the bytes end within it or it has more than 64 bits; then nothing is consumed.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static bool TryRead(ReadOnlySpan<byte> source, out long value, out int consumed)
+    {
+        if (source.IsEmpty || source[0] >= 0x80)
+        {
+            return TryReadAny(source, out value, out consumed);
+        }
+
+        value = (source[0] >> 1) ^ -(source[0] & 1);
+        consumed = 1;
+        return true;
+    }
+
+    private static bool TryReadAny(ReadOnlySpan<byte> source, out long value, out int consumed)
     {
         ulong bits = 0;
         for (int i = 0; i < source.Length && i < MaxLongBytes; i++)
@@ -105,6 +118,7 @@ public static class Varint
 
     private static int SizeOfBits(int significantBits) => Math.Max(1, (significantBits + 6) / 7);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int WriteUnsigned(Span<byte> destination, ulong bits)
     {
         int written = 0;

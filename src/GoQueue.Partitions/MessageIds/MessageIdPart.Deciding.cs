@@ -41,7 +41,14 @@ public sealed partial class MessageIdPart
     }
 
     /// <summary><see cref="Find"/> is asked for each of them soon.</summary>
-    public void Prefetch(ReadOnlySpan<IdHash> ids) => newest.Prefetch(ids);
+    public void Prefetch(ReadOnlySpan<IdHash> ids)
+    {
+        newest.Prefetch(ids);
+        for (int seal = 0; seal < Unwritten.Count; seal++)
+        {
+            ((SealedIds)Unwritten[seal].Entries).Prefetch(ids);
+        }
+    }
 
     /// <summary>The first message of an id, when that is in memory; null when it is not.</summary>
     /// <param name="firstLive">Of <see cref="FirstLive"/>.</param>

@@ -44,6 +44,9 @@ internal sealed class SealedIds(IdTable ids) : IReadOnlyList<PendingEntry>, IDis
         }
     }
 
+    /// <summary><see cref="Find"/> is asked for each of them soon.</summary>
+    public void Prefetch(ReadOnlySpan<IdHash> wanted) => ids.Prefetch(wanted);
+
     /// <summary>The newest one of this id; null when there is none.</summary>
     public IdTable.Entry? Find(IdHash id) => ids.Find(id);
 

@@ -42,4 +42,18 @@ public class Murmur3Tests
     [InlineData("The quick brown fox jumps over the lazy dog.", 0xcd99481f9ee902c9ul, 0x695da1a38987b6e7ul)]
     public void Known_texts_have_their_known_wide_hash(string text, ulong low, ulong high) =>
         Assert.Equal((low, high), Murmur3.Hash128(Encoding.UTF8.GetBytes(text)));
+
+    [Fact]
+    public void The_wide_hash_of_every_length_of_a_tail_is_that_of_the_reference()
+    {
+        byte[] bytes = [.. Enumerable.Range(0, 48).Select(static i => (byte)(255 - (i * 5)))];
+        ulong all = 0;
+        for (int length = 0; length <= bytes.Length; length++)
+        {
+            (ulong low, ulong high) = Murmur3.Hash128(bytes.AsSpan(0, length));
+            all ^= low ^ high;
+        }
+
+        Assert.Equal(0x76b3db8b5376c06eUL, all);
+    }
 }
