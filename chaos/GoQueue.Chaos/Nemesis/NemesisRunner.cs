@@ -52,6 +52,7 @@ internal sealed class NemesisRunner(TestBed bed, IHistoryRecorder recorder, Acti
         {
             for (int i = 0; i < windows.Count && (i == 0 || clock.Elapsed < length); i++)
             {
+                bed.IsDamageDue = windows[i].Faults.Any(static fault => fault.Kind.Grip == Grip.DamagedNode);
                 await Task.WhenAll(windows[i].Faults.Select(fault => HappenAsync(fault, cancellationToken)));
                 if (windows[i].IsFollowedByRecovery && i + 1 < windows.Count && await Healing.WaitAsync(bed, cancellationToken) is { } wrong)
                 {

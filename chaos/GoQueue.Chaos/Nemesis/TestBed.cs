@@ -46,6 +46,9 @@ internal sealed class TestBed(Cluster cluster, PrivateNetwork? network, Cuts? cu
     /// <summary>A fault of the damaged node happens beside others: those that take several nodes leave it that one, if they can.</summary>
     public bool SparesDamagedNode { get; set; }
 
+    /// <summary>It is among the faults that happen now: then those that take one node leave it that one, too.</summary>
+    public bool IsDamageDue { get; set; }
+
     /// <summary>What was noted so far.</summary>
     public IReadOnlyList<string> Notes => [.. notes];
 
@@ -77,7 +80,7 @@ internal sealed class TestBed(Cluster cluster, PrivateNetwork? network, Cuts? cu
 
             Ground[] chosen =
             [
-                .. order.Where(id => !taken.Contains(id)).OrderBy(id => SparesDamagedNode && count > 1 && id == damagedNode).Take(count).Select(id => this[id]),
+                .. order.Where(id => !taken.Contains(id)).OrderBy(id => SparesDamagedNode && (count > 1 || IsDamageDue) && id == damagedNode).Take(count).Select(id => this[id]),
             ];
             taken.UnionWith(chosen.Select(ground => ground.Node.Id));
             return chosen;

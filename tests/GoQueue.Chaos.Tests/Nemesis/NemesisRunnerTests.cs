@@ -3,6 +3,7 @@ using GoQueue.Chaos.Schedules;
 using GoQueue.Harness.Clusters;
 using GoQueue.History.Events;
 using GoQueue.History.Format;
+using GoQueue.Testing;
 
 namespace GoQueue.Chaos.Tests.Nemesis;
 
@@ -69,6 +70,26 @@ public sealed class NemesisRunnerTests
         Assert.True(Kind("kill-majority").GoesWith(Kind("kill-minority"))); // of five
         Assert.True(Kind("pause-majority").GoesWith(Kind("damage-zero")));
         Assert.False(Kind("kill-all").GoesWith(Kind("damage-zero")));
+    }
+
+    [Fact]
+    public async Task A_fault_of_one_node_leaves_the_damaged_one_to_a_fault_beside_it()
+    {
+        using TempFolder folder = new();
+        await using Cluster cluster = Cluster.Empty(string.Empty, folder.Path);
+        Ground[] grounds = [.. Enumerable.Range(1, 3).Select(number => new Ground(cluster.NewNode($"n{number}"), null, null, null))];
+        TestBed bed = new(cluster, null, null, grounds, "n2", "chaos") { AddNodeAsync = static _ => throw new NotSupportedException(), SparesDamagedNode = true };
+
+        Assert.Equal(["n1", "n2", "n3"], Drawn());
+        bed.IsDamageDue = true;
+        Assert.Equal(["n1", "n3"], Drawn());
+
+        string[] Drawn() => [.. Enumerable.Range(0, 50).Select(seed =>
+        {
+            IReadOnlyList<Ground> taken = bed.Take(new Random(seed), 1);
+            bed.Release(taken);
+            return taken[0].Node.Id;
+        }).Distinct().Order(StringComparer.Ordinal)];
     }
 
     private static FaultKind Kind(string name) => Catalogue.Find(name)!;
