@@ -8,7 +8,7 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Kafka.Records;
 
 /// <summary>Answers a fetch with stored batches as they are.</summary>
-internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, TimeProvider time)
+internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, ReadAhead ahead, TimeProvider time)
 {
     private const byte CommittedOnly = 1;
     private const int LongestWaitMillis = 5 * 60 * 1000;
@@ -19,6 +19,7 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, TimePro
         try
         {
             await ReadAsync(request, reads, gone);
+            await ahead.BeginAsync(reads.Select(read => read.Following(request.Isolation == CommittedOnly)).OfType<Broker.Requests.FetchRequest>());
             to.Throttled = await client.CountAsync(QuotaResource.ReadRate, reads.Sum(static read => (long)read.Length), gone);
             Write(request, to, reads);
         }
@@ -36,7 +37,7 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, TimePro
             int length = 0;
             foreach (PartitionRead read in reads)
             {
-                await read.ReadAsync(broker.Partitions, request.MaxBytes - length, request.Isolation == CommittedOnly, gone);
+                await read.ReadAsync(ahead, request.MaxBytes - length, request.Isolation == CommittedOnly, gone);
                 length += read.Length;
             }
 

@@ -31,21 +31,19 @@ internal sealed class PartitionRead(FetchRequest.Partition asked, KafkaError err
     /// <summary>Of what is to be sent.</summary>
     public int Length { get; private set; }
 
+    /// <summary>What the client will ask for next, if there is more already.</summary>
+    public Broker.Requests.FetchRequest? Following(bool isCommittedOnly) => Error == KafkaError.None && Length > 0 && next < HighWatermark ? RequestFor(asked.MaxBytes, isCommittedOnly) : null;
+
     /// <summary>Takes what has come since the last time.</summary>
     /// <param name="room">In the answer; without any only the end of the partition is looked up.</param>
-    public async ValueTask ReadAsync(IPartitionRequests partitions, int room, bool isCommittedOnly, CancellationToken cancellationToken)
+    public async ValueTask ReadAsync(ReadAhead partitions, int room, bool isCommittedOnly, CancellationToken cancellationToken)
     {
         int before = Length;
         int most = Math.Min(room, asked.MaxBytes - Length);
         bool mayTake = room > 0 && (most > 0 || Length == 0);
         for (int round = 0; round < MaxRounds && Error == KafkaError.None && Length == before && (mayTake || HighWatermark.IsNone); round++)
         {
-            Broker.Requests.FetchRequest request = new(partition, next, Math.Max(1, most), TimeSpan.Zero)
-            {
-                MayReadUncommitted = !isCommittedOnly,
-                KnownEpoch = asked.KnownEpoch < 0 ? null : new LeaderEpoch(asked.KnownEpoch),
-            };
-            using FetchResult read = await partitions.FetchAsync(request, cancellationToken);
+            using FetchResult read = await partitions.FetchAsync(RequestFor(most, isCommittedOnly), cancellationToken);
             (HighWatermark, LogStart) = (read.HighWatermark, read.LogStartOffset);
             Error = read.Error.Code.ToKafka();
             if (!read.IsOk || !mayTake)
@@ -98,6 +96,12 @@ internal sealed class PartitionRead(FetchRequest.Partition asked, KafkaError err
 
         batches.Clear();
     }
+
+    private Broker.Requests.FetchRequest RequestFor(int bytes, bool isCommittedOnly) => new(partition, next, Math.Max(1, bytes), TimeSpan.Zero)
+    {
+        MayReadUncommitted = !isCommittedOnly,
+        KnownEpoch = asked.KnownEpoch < 0 ? null : new LeaderEpoch(asked.KnownEpoch),
+    };
 
     private void Take(in BufferSlice slice)
     {

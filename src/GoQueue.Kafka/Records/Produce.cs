@@ -16,6 +16,9 @@ internal sealed partial class ProduceRequest
     /// <summary>In the order of the request, topics together. Their references belong to whoever handles the request.</summary>
     public ProducedBatch[] Batches { get; private set; } = [];
 
+    /// <summary>Of all batches.</summary>
+    public int Bytes { get; private set; }
+
     public override void Keep()
     {
         int count = 0;
@@ -32,6 +35,7 @@ internal sealed partial class ProduceRequest
             {
                 SharedBuffer batch = SharedBuffer.Rent((int)partition.Records.Length);
                 partition.Records.CopyTo(batch.Span);
+                Bytes += batch.Length;
                 Batches[i++] = new ProducedBatch(topic.Name, partition.Index, batch);
             }
         }

@@ -22,6 +22,7 @@ internal sealed class Conversation(KafkaListener listener, IDuplexPipe connectio
     private readonly ClientNames names = new(listener.Broker, client);
     private readonly KeptTransactions transactions = new(listener.Broker.Transactions, time);
     private readonly ShareSession shares = new(listener.Broker.Groups);
+    private readonly ReadAhead ahead = new((request, gone) => listener.Broker.Partitions.FetchAsync(request, gone), time);
     private readonly SaslSession logins = new(client);
     private readonly CancellationTokenSource ended = new();
     private readonly Channel<PendingAnswer> answers = Channel.CreateBounded<PendingAnswer>(new BoundedChannelOptions(limits.MaxPublishes) { SingleReader = true, SingleWriter = true });
@@ -43,6 +44,7 @@ internal sealed class Conversation(KafkaListener listener, IDuplexPipe connectio
         {
             answers.Writer.TryComplete();
             await sending;
+            await ahead.DropAsync();
             await shares.EndAsync();
             requests.Dispose();
             ended.Dispose();
@@ -73,6 +75,11 @@ internal sealed class Conversation(KafkaListener listener, IDuplexPipe connectio
                 if (logins.HasFailed)
                 {
                     return; // as Kafka does: clients begin anew, and some wait for the end of the connection
+                }
+
+                if (frame.Request is ProduceRequest)
+                {
+                    await client.Share.WaitAsync(gone);
                 }
 
                 if (throttled > TimeSpan.Zero)
@@ -125,7 +132,7 @@ internal sealed class Conversation(KafkaListener listener, IDuplexPipe connectio
     {
         try
         {
-            return await client.CountAsync(QuotaResource.PublishRate, produce.Batches.Sum(static batch => (long)batch.Records.Length), gone);
+            return await client.CountAsync(QuotaResource.PublishRate, produce.Bytes, gone);
         }
         catch (OperationCanceledException)
         {
@@ -153,11 +160,13 @@ internal sealed class Conversation(KafkaListener listener, IDuplexPipe connectio
             client.Begin(frame.Header.ClientId, api.IsAct ? api.Name : null);
         }
 
+        (IPublishShare? share, int bytes) = frame.Request is ProduceRequest produce ? (client.Share, produce.Bytes) : (null, 0);
+        share?.Enter(bytes);
         string result = "ok";
         try
         {
             await (frame.Request is SaslHandshakeRequest or SaslAuthenticateRequest ? logins.AnswerAsync(frame.Request, answer, gone)
-                : listener.AnswerAsync(frame.Request!, answer, names, client, transactions, shares, gone));
+                : listener.AnswerAsync(frame.Request!, answer, names, client, transactions, shares, ahead, gone));
         }
         catch (Exception failure) when (failure is not (OperationCanceledException or IOException))
         {
@@ -167,6 +176,7 @@ internal sealed class Conversation(KafkaListener listener, IDuplexPipe connectio
         }
         finally
         {
+            share?.Leave(bytes);
             listener.Metrics.Served(api);
             if (isAlone)
             {

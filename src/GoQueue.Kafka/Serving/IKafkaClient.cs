@@ -13,6 +13,9 @@ public interface IKafkaClient
     /// <summary>For the quotas of what it makes.</summary>
     Creator Creator { get; }
 
+    /// <summary>Of its tenant.</summary>
+    IPublishShare Share { get; }
+
     /// <summary>
     /// Tells its system at once what has arrived, while a request is not there as a whole. librdkafka lets its system gather small packets (Nagle): the end of a request is held back until what was sent before it is
     /// acknowledged, and that waits for an answer to travel with.

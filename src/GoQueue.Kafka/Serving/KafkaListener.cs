@@ -28,7 +28,7 @@ public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMete
     internal IKafkaBroker Broker => broker;
 
     /// <summary>Answers one request. The order of answers is the caller's affair.</summary>
-    internal ValueTask AnswerAsync(KafkaRequest request, Answer to, ClientNames names, IKafkaClient client, KeptTransactions transactions, ShareSession shares, CancellationToken gone)
+    internal ValueTask AnswerAsync(KafkaRequest request, Answer to, ClientNames names, IKafkaClient client, KeptTransactions transactions, ShareSession shares, ReadAhead ahead, CancellationToken gone)
     {
         switch (request)
         {
@@ -51,7 +51,7 @@ public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMete
             case TxnOffsetCommitRequest commit:
                 return commit.AnswerAsync(to, broker, names, gone);
             case FetchRequest fetch:
-                return new FetchApi(broker, client, time).AnswerAsync(fetch, to, names, gone);
+                return new FetchApi(broker, client, ahead, time).AnswerAsync(fetch, to, names, gone);
             case ListOffsetsRequest offsets:
                 return offsets.AnswerAsync(to, broker, names, gone);
             case OffsetForLeaderEpochRequest epochs:

@@ -189,6 +189,8 @@ internal sealed class KafkaCaller : IKafkaClient
         return null;
     }
 
+    public IPublishShare Share => quotas.ShareOf(http);
+
     public ValueTask<TimeSpan> CountAsync(QuotaResource rate, long bytes, CancellationToken cancellationToken) => quotas.PaceAsync(http, rate, bytes, cancellationToken);
 
     public void Begin(string? clientId, string? act)

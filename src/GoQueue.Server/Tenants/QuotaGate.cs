@@ -21,7 +21,9 @@ internal sealed class QuotaGate(IMetadataView metadata, Func<IQuotas?> quotas, W
 
     public bool IsOn => metadata.Image.Quotas.Count > 0;
 
-    public TenantShare ShareOf(HttpContext http) => shares.Of(http.Caller().Tenant);
+    public TenantShare ShareOf(HttpContext http) => ShareOf(http.Caller().Tenant);
+
+    public TenantShare ShareOf(string tenant) => shares.Of(tenant);
 
     /// <summary>For every request, once it is known who sends it. What admins do for the cluster is free, so that they can always change a quota. Null when it may go on. Codes: Overloaded, QuotaExceeded.</summary>
     public ValueTask<Error?> AdmitAsync(HttpContext http) =>

@@ -1,5 +1,6 @@
 using GoQueue.Broker.Quotas;
 using GoQueue.Server.Tenants;
+using GoQueue.Server.Tests.Fixtures;
 
 namespace GoQueue.Server.Tests.Access;
 
@@ -58,16 +59,5 @@ public sealed class TenantShareTests
         Assert.DoesNotContain(streams, static stream => stream.IsCompleted);
         loud.Leave((int)TenantShares.Bytes);
         await Task.WhenAll(streams).WaitAsync(TimeSpan.FromMinutes(1));
-    }
-
-    private sealed class StoppedTime : TimeProvider
-    {
-        private long now = 1;
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-        public override long GetTimestamp() => now;
-
-        public void Pass(TimeSpan span) => now += span.Ticks;
     }
 }
