@@ -17,6 +17,9 @@ internal enum Grip
     /// <summary>The one node whose files may be damaged.</summary>
     DamagedNode,
 
+    /// <summary>Packets between nodes: it goes with everything but other roads, which lead round its rules.</summary>
+    Cuts,
+
     /// <summary>The roads between nodes.</summary>
     Roads,
 
@@ -66,7 +69,8 @@ internal sealed record FaultKind(string Name, string Title, Grip Grip, (double L
     /// <summary>Whether both can happen at once.</summary>
     public bool GoesWith(FaultKind other) => (Grip, other.Grip) switch
     {
-        (Grip.Loose, _) or (_, Grip.Loose) => true,
+        (Grip.Cuts, Grip.Roads) or (Grip.Roads, Grip.Cuts) => false,
+        (Grip.Loose or Grip.Cuts, _) or (_, Grip.Loose or Grip.Cuts) => true,
         (Grip.SomeNodes, Grip.SomeNodes or Grip.DamagedNode) or (Grip.DamagedNode, Grip.SomeNodes) => HasRoomFor(other, Math.Max(Nodes, other.Nodes)),
         (Grip.AllNodes, Grip.SomeNodes or Grip.AllNodes or Grip.DamagedNode) => false,
         (Grip.SomeNodes or Grip.DamagedNode, Grip.AllNodes) => false,

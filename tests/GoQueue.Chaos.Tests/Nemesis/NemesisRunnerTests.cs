@@ -73,6 +73,15 @@ public sealed class NemesisRunnerTests
     }
 
     [Fact]
+    public void A_cut_does_not_go_with_a_link_that_leads_round_it()
+    {
+        Assert.False(Kind("cut-halves").GoesWith(Kind("link-slow")));
+        Assert.False(Kind("link-stalls").GoesWith(Kind("flapping")));
+        Assert.True(Kind("cut-clients").GoesWith(Kind("link-slow")));
+        Assert.True(Kind("cut-one").GoesWith(Kind("cut-ring")));
+    }
+
+    [Fact]
     public async Task A_fault_of_one_node_leaves_the_damaged_one_to_a_fault_beside_it()
     {
         using TempFolder folder = new();
