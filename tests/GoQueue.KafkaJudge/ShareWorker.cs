@@ -14,43 +14,43 @@ internal static class ShareWorker
     public static int Run(string servers, string topic, string group, CancellationToken ended)
     {
         byte[] why = new byte[512];
-        nint settings = NativeShare.NewSettings();
+        nint settings = Librdkafka.NewSettings();
         foreach ((string name, string value) in new[] { ("bootstrap.servers", servers), ("group.id", group), ("share.acknowledgement.mode", "explicit") })
         {
-            if (NativeShare.Set(settings, name, value, why, (nuint)why.Length) != 0)
+            if (Librdkafka.Set(settings, name, value, why, (nuint)why.Length) != 0)
             {
                 throw new InvalidOperationException(Encoding.UTF8.GetString(why).TrimEnd('\0'));
             }
         }
 
-        nint consumer = NativeShare.NewConsumer(settings, why, (nuint)why.Length);
-        nint topics = NativeShare.NewList(1);
-        NativeShare.Add(topics, topic, -1);
-        if (consumer == 0 || NativeShare.Subscribe(consumer, topics) != 0)
+        nint consumer = Librdkafka.NewConsumer(settings, why, (nuint)why.Length);
+        nint topics = Librdkafka.NewList(1);
+        Librdkafka.Add(topics, topic, -1);
+        if (consumer == 0 || Librdkafka.Subscribe(consumer, topics) != 0)
         {
             throw new InvalidOperationException($"no share consumer: {Encoding.UTF8.GetString(why).TrimEnd('\0')}");
         }
 
         while (!ended.IsCancellationRequested)
         {
-            Note(NativeShare.Poll(consumer, 500, out nint messages));
-            for (nuint i = 0; i < NativeShare.Count(messages); i++)
+            Note(Librdkafka.Poll(consumer, 500, out nint messages));
+            for (nuint i = 0; i < Librdkafka.Count(messages); i++)
             {
-                Work(consumer, NativeShare.Get(messages, i));
+                Work(consumer, Librdkafka.Get(messages, i));
             }
 
-            NativeShare.Free(messages);
+            Librdkafka.Free(messages);
         }
 
-        Note(NativeShare.Close(consumer));
-        NativeShare.Destroy(consumer);
+        Note(Librdkafka.Close(consumer));
+        Librdkafka.Destroy(consumer);
         return 0;
     }
 
     /// <summary>Says "partition offset value" of each message that it is done with; the acknowledgement leaves with the next poll.</summary>
     private static void Work(nint consumer, nint at)
     {
-        NativeShare.Message message = Marshal.PtrToStructure<NativeShare.Message>(at);
+        Librdkafka.Message message = Marshal.PtrToStructure<Librdkafka.Message>(at);
         string value = Marshal.PtrToStringUTF8(message.Value, (int)message.Length);
         if (message.Error != 0)
         {
@@ -59,8 +59,8 @@ internal static class ShareWorker
         }
 
         int number = int.Parse(value, CultureInfo.InvariantCulture);
-        int kind = number % 1000 == 7 ? Reject : number % 10 == 0 && NativeShare.DeliveryOf(at) == 1 ? Release : Accept;
-        Note(NativeShare.Acknowledge(consumer, at, kind));
+        int kind = number % 1000 == 7 ? Reject : number % 10 == 0 && Librdkafka.DeliveryOf(at) == 1 ? Release : Accept;
+        Note(Librdkafka.Acknowledge(consumer, at, kind));
         if (kind == Accept)
         {
             Console.WriteLine($"{message.Partition} {message.Offset} {value}");
@@ -69,7 +69,7 @@ internal static class ShareWorker
 
     private static void Note(nint error)
     {
-        if (NativeShare.Why(error) is { } why)
+        if (Librdkafka.Why(error) is { } why)
         {
             Console.Error.WriteLine(why);
         }

@@ -76,7 +76,7 @@ security_neighbours() { # a tenant that sends as fast as it may, beside one that
       secured $where "$admin" tenant create $name && secured $where "$admin" key create $name --tenant $name --role admin --write "$data/$where-$name.key" || return 1
     done
   done
-  quiet() { secured tenants "$data/tenants-quiet.key" bench produce --topic quiet --rate 1000 --duration "${seconds}s" --warm-up 2s --linger 0; }
+  quiet() { secured tenants "$data/tenants-quiet.key" bench produce --topic quiet --rate 1000 --duration "${seconds}s" --warm-up 5s --linger 0; }
   secured tenants "$data/tenants/admin.key" tenant set-quota quiet --publish-rate 10MiB || return 1
   quiet >/dev/null || return 1
   neighbours 20MiB 'as fast as its quota of 20 MiB/s lets it' 'within 2 times of alone' && neighbours 0 'as fast as it can, without a quota' 'within 2 times of alone'
@@ -92,7 +92,7 @@ neighbours() { # publish rate of the loud one, how that is said, what is wanted
   for ((i = 0; i < repeats; i++)); do
     quiet >>"$scratch/alone" || return 1
     for where in tenants apart; do
-      secured $where "$data/$where-loud.key" bench produce --topic loud --duration "$((seconds + 4))s" --warm-up 0s >"$scratch/loud.$where" &
+      secured $where "$data/$where-loud.key" bench produce --topic loud --duration "$((seconds + 7))s" --warm-up 0s >"$scratch/loud.$where" &
       beside=$!
       sleep 1 # until its first second's worth is through
       quiet >>"$scratch/beside.$where" || return 1

@@ -5,18 +5,45 @@ using System.Runtime.InteropServices;
 
 namespace GoQueue.KafkaJudge;
 
-/// <summary>The share consumer of librdkafka, which Confluent.Kafka brings along but does not offer.</summary>
-internal static partial class NativeShare
+/// <summary>librdkafka itself, which Confluent.Kafka brings along: for its share consumer, which that does not offer, and for loads, which it would slow down.</summary>
+internal static partial class Librdkafka
 {
     private const string Library = "librdkafka";
 
-    static NativeShare() => NativeLibrary.SetDllImportResolver(typeof(NativeShare).Assembly, static (name, assembly, path) => Builds(name, assembly, path).FirstOrDefault());
+    static Librdkafka() => NativeLibrary.SetDllImportResolver(typeof(Librdkafka).Assembly, static (name, assembly, path) => Builds(name, assembly, path).FirstOrDefault());
 
     [LibraryImport(Library, EntryPoint = "rd_kafka_conf_new")]
     public static partial nint NewSettings();
 
     [LibraryImport(Library, EntryPoint = "rd_kafka_conf_set", StringMarshalling = StringMarshalling.Utf8)]
     public static partial int Set(nint settings, string name, string value, Span<byte> why, nuint length);
+
+    /// <param name="kind">0 for a producer, 1 for a consumer.</param>
+    [LibraryImport(Library, EntryPoint = "rd_kafka_new")]
+    public static partial nint NewClient(int kind, nint settings, Span<byte> why, nuint length);
+
+    [LibraryImport(Library, EntryPoint = "rd_kafka_topic_new", StringMarshalling = StringMarshalling.Utf8)]
+    public static partial nint NewTopic(nint client, string name, nint settings);
+
+    [LibraryImport(Library, EntryPoint = "rd_kafka_produce")]
+    public static partial int Produce(nint topic, int partition, int flags, nint value, nuint valueLength, nint key, nuint keyLength, nint tag);
+
+    [LibraryImport(Library, EntryPoint = "rd_kafka_last_error")]
+    public static partial int LastError();
+
+    [LibraryImport(Library, EntryPoint = "rd_kafka_flush")]
+    public static partial int Flush(nint client, int timeoutMillis);
+
+    [LibraryImport(Library, EntryPoint = "rd_kafka_queue_new")]
+    public static partial nint NewQueue(nint client);
+
+    [LibraryImport(Library, EntryPoint = "rd_kafka_consume_start_queue")]
+    public static partial int StartReading(nint topic, int partition, long offset, nint queue);
+
+    /// <param name="take">Is given each message, which begins with its error code, and the tag.</param>
+    /// <returns>How many there were.</returns>
+    [LibraryImport(Library, EntryPoint = "rd_kafka_consume_callback_queue")]
+    public static unsafe partial int Consume(nint queue, int timeoutMillis, delegate* unmanaged<int*, long*, void> take, long* tag);
 
     [LibraryImport(Library, EntryPoint = "rd_kafka_share_consumer_new")]
     public static partial nint NewConsumer(nint settings, Span<byte> why, nuint length);
