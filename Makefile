@@ -66,7 +66,7 @@ test: ## restore, build, every test, then the independent judges and some faults
 	@$(SHORT_LIVED) tests/judges/run
 	@$(SHORT_LIVED) dotnet chaos/GoQueue.ClusterTest/bin/Release/net10.0/GoQueue.ClusterTest.dll --bin bin --short true
 	@.ci/quiet "goqueue verify on loopback" bin/goqueue verify --plain --faults kill-one --seconds 5 --rate 60 --seed 5 --out .chaos/test-$$$$
-	@.ci/quiet "goqueue verify over Kafka" bin/goqueue verify --interface kafka --plain --faults kill-one --seconds 5 --rate 60 --seed 5 --out .chaos/test-kafka-$$$$
+	@.ci/quiet "goqueue verify over Kafka, builtin quorum" bin/goqueue verify --interface kafka --set metadata.engine=builtin --plain --faults kill-one --seconds 5 --rate 60 --seed 5 --out .chaos/test-kafka-$$$$
 
 judges: build ## the independent judges only; `make judges JUDGES="rest metrics"` picks some
 	@tests/judges/run $(JUDGES)
@@ -81,9 +81,9 @@ upgrade-test: build ## a cluster of an older release becomes one of this, node b
 quorum: build ## prove three times that an engine of the metadata quorum holds (two hours, as root): `make quorum ENGINE=dotnext`
 	@.ci/quiet "build cluster test" dotnet build chaos/GoQueue.ClusterTest/GoQueue.ClusterTest.csproj -c Release
 	@.ci/quiet "build tests of the quorum" dotnet build tests/GoQueue.Consensus.Tests/GoQueue.Consensus.Tests.csproj -c Release
-	@tests/quorum/run $(or $(ENGINE),builtin)
+	@tests/quorum/run $(or $(ENGINE),dotnext)
 
-chaos: build ## every fault alone and 20 random pairs, three minutes each, with a judged history (hours; as root); `make chaos CHAOS="--faults kill-all --seed 7" ENGINE=dotnext` picks
+chaos: build ## every fault alone and 20 random pairs, three minutes each, with a judged history (hours; as root); `make chaos CHAOS="--faults kill-all --seed 7" ENGINE=builtin` picks
 	@bin/goqueue verify --out .chaos/$$(date +%Y%m%d-%H%M%S) $(ENGINE_ARGS) $(or $(CHAOS),--faults all --pairs 20 --seconds 180)
 
 chaos-short: build ## some faults on a real cluster with a judged history, about five minutes

@@ -33,7 +33,7 @@ internal static class VerifyCommand
                 ("goqueue verify list", "the faults, and which of them are possible here"),
                 ("goqueue verify --faults kill-all,power-all --seconds 180", "two trials of three minutes"),
                 ("goqueue verify --pairs 20 --seconds 180 --seed 7", "twenty pairs of faults, the same ones each time"),
-                ("goqueue verify --faults all --per-trial 8 --set metadata.engine=dotnext", "every fault once, eight in each cluster, with the other engine of the metadata quorum"),
+                ("goqueue verify --faults all --per-trial 8 --set metadata.engine=builtin", "every fault once, eight in each cluster, with the other engine of the metadata quorum"),
                 ("goqueue verify --plain", "without root, on loopback"),
                 ("goqueue verify --interface kafka --faults kill-one,kill-all", "what Kafka clients see of it"),
                 ("goqueue verify --attach n1=http://10.0.0.1:8080,n2=http://10.0.0.2:8080,n3=http://10.0.0.3:8080 --hook \"kill=ssh {node} pkill -9 goqueue-server\" --hook \"start=ssh {node} systemctl start goqueue\"", "your own cluster, broken by your own commands"),

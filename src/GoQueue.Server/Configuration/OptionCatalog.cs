@@ -52,7 +52,7 @@ internal static class OptionCatalog
         "Keeps nodes of different clusters apart from the first start on. Without it one is drawn when the cluster forms.");
 
     public static readonly Option<EngineChoice> Engine = OptionKinds.Choice("metadata.engine", EngineChoice.Auto,
-        "Which Raft carries the metadata quorum: GoQueue's own (builtin), or that of DotNext. Fixed when the cluster forms: auto is what the cluster has, and builtin for a new one. goqueue cluster convert-metadata changes a stopped one.");
+        "Which Raft carries the metadata quorum: GoQueue's own (builtin), or that of DotNext. Fixed when the cluster forms: auto is what the cluster has, dotnext for a new one, and builtin for a node that starts alone. goqueue cluster convert-metadata changes a stopped one.");
 
     public static readonly Option<string> Rack = OptionKinds.Text("rack", ClusterTexts.None, "none, or 1 to 64 of A-Z a-z 0-9 . _ -",
         static text => ClusterTexts.IsNone(text) || ClusterName.Validate(text, "rack") is null,

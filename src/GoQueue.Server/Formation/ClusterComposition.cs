@@ -29,7 +29,6 @@ internal sealed record OpenedCluster(PeerTransport Transport, RaftMetadataLog Me
 internal sealed class ClusterComposition(DataDirectoryClaim claim, ServerOptions options, IServiceProvider services, ITurnScheduler loop, ITurnScheduler background)
 {
     private const string MetadataDirectory = "metadata";
-    private const MetadataEngine EngineOfNewClusters = MetadataEngine.Builtin; // ADR 0027
     private static readonly TimeSpan RetryEvery = TimeSpan.FromMilliseconds(100);
 
     private readonly TimeProvider time = services.GetRequiredService<TimeProvider>();
@@ -98,7 +97,7 @@ internal sealed class ClusterComposition(DataDirectoryClaim claim, ServerOptions
             Self = options.NodeId,
             Incarnation = claim.Identity.Incarnation,
             ClusterId = formedAlone ?? options.Cluster.ClusterId,
-            Engine = formedAlone is null ? options.Cluster.Engine ?? EngineOfNewClusters : MetadataEngine.Builtin,
+            Engine = formedAlone is null ? options.Cluster.Engine ?? (isAlone ? MetadataEngine.Builtin : MetadataEngine.DotNext) : MetadataEngine.Builtin, // ADR 0027
             Members = isAlone ? [new PeerAddress(options.NodeId, self?.Host ?? "localhost", self?.Port ?? boundPort)] : options.Cluster.Peers,
             ExpectedNodes = options.Cluster.ExpectedNodes,
             Host = self?.Host ?? string.Empty,

@@ -37,6 +37,13 @@ public sealed class MetadataEngineTests
         Assert.Equal(0, await converted.PublishAsync("kept", """{"value":"there"}"""));
     }
 
+    [Fact]
+    public async Task A_node_that_starts_alone_has_the_builtin_engine()
+    {
+        await using TestNode node = await TestNode.StartAsync();
+        Assert.Equal("builtin", await EngineAsync(node));
+    }
+
     private static async Task<string?> EngineAsync(TestNode node) => (await node.SendAsync("GET", "/v1/admin/quorum")).Json.GetProperty("engine").GetString();
 
     /// <summary>As far as the start of a process goes before it is refused.</summary>

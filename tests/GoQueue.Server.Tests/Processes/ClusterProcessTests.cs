@@ -46,6 +46,7 @@ public sealed class ClusterProcessTests : IDisposable
 
         await CreateAsync("n1", "first");
         await SeenAsync("first", Nodes);
+        Assert.Contains("\"engine\":\"dotnext\"", await clients["n1"].GetStringAsync(new Uri("/v1/admin/quorum", UriKind.Relative)), StringComparison.Ordinal);
 
         string leader = Leader();
         string[] rest = [.. Nodes.Where(node => node != leader)];
