@@ -105,6 +105,8 @@ export interface Topic {
   version: number;
   createdMs: number;
   settings: Record<string, string | number | boolean>;
+  /** What a topic gets that is created now. */
+  defaults?: Topic['settings'];
   partitions: { partition: number; leader: string | null; replicas: string[]; inSync: string[]; eligibleLeaders: string[]; leaderEpoch: number }[];
 }
 

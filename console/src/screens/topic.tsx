@@ -7,7 +7,7 @@ import { go, link, type Route } from '../route';
 import { Facts, Field, Loaded, Tabs, Time } from '../ui/basics';
 import { Act, Dialog } from '../ui/dialog';
 import { PlanDialog } from '../ui/plan';
-import { Table } from '../ui/table';
+import { type Column, Table } from '../ui/table';
 import { Messages } from './messages';
 import { PartitionTable } from './partitions';
 import { PublishDialog } from './publish';
@@ -39,12 +39,25 @@ export function TopicScreen({ name, route, session }: { name: string; route: Rou
   );
 }
 
+/** Each setting once: two have a second name for the same value. */
+const namesOf = (topic: Topic): string[] => Object.keys(topic.settings).filter((name) => name !== 'retentionHours' && name !== 'deduplicationWindowMs');
+
 function Settings({ topic, session }: { topic: Topic; session: Session }) {
   const [open, setOpen] = useState<'change' | 'delete'>();
+  const names = namesOf(topic);
+  const own = names.filter((name) => topic.defaults && topic.defaults[name] !== topic.settings[name]);
+  const columns: Column<string>[] = [{ name: 'Setting', cell: (name) => <code>{name}</code> }, { name: 'Value', cell: (name) => String(topic.settings[name]) }];
   return (
     <>
       <Facts facts={[['Created', <Time at={topic.createdMs} />], ['Version', topic.version], ['Id', <code>{topic.id}</code>]]} />
-      <Table label="Settings" rows={Object.entries(topic.settings)} rowKey={([name]) => name} columns={[{ name: 'Setting', cell: ([name]) => <code>{name}</code> }, { name: 'Value', cell: ([, value]) => String(value) }]} />
+      {own.length > 0 && (
+        <>
+          <h2>Differ from the defaults</h2>
+          <Table label="Settings that differ from the defaults" rows={own} rowKey={(name) => name} columns={[...columns, { name: 'Default', cell: (name) => String(topic.defaults?.[name]) }]} />
+        </>
+      )}
+      <h2>{topic.defaults ? 'As the defaults' : 'Settings'}</h2>
+      <Table label="Settings" rows={names.filter((name) => !own.includes(name))} rowKey={(name) => name} columns={columns} />
       {session.console === 'write' && (
         <div class="actions left">
           <button type="button" onClick={() => setOpen('change')}>Change settings</button>
@@ -65,8 +78,7 @@ function ChangeSettings({ topic, close }: { topic: Topic; close: () => void }) {
   const changes = Object.entries(values).filter(([name, value]) => value !== String(based.settings[name]));
   // What is no number goes as it was written: the node says what is wrong with it.
   const typed = (name: string, value: string) => (typeof based.settings[name] === 'number' && value.trim() !== '' && Number.isSafeInteger(Number(value)) ? Number(value) : typeof based.settings[name] === 'boolean' && /^(true|false)$/.test(value) ? value === 'true' : value);
-  // Two names for one value would contradict each other.
-  const names = Object.keys(based.settings).filter((name) => name !== 'retentionHours' && name !== 'deduplicationWindowMs');
+  const names = namesOf(based);
   const title = `Settings of ${based.name}`;
   return isShown ? (
     <PlanDialog title={title} name={`Change ${several(changes.length, 'setting')}`} act={{ path: `v1/topics/${part(based.name)}`, method: 'PATCH', body: { settings: Object.fromEntries(changes.map(([name, value]) => [name, typed(name, value)])) } }} close={close} />

@@ -95,7 +95,7 @@ internal static class TopicCommands
         tree.Add(
             group,
             new Command("describe", "Show the settings and the partitions of a topic.") { name },
-            CommandText.None,
+            new CommandText("DEFAULT stands beside the settings that differ from what a topic gets that is created now."),
             session => session.WithClientAsync(async client =>
             {
                 session.Results.Write(TopicResult.OfOne(await client.Admin.DescribeTopicAsync(session.Get(name), session.Cancel)));

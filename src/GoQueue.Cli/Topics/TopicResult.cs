@@ -32,37 +32,16 @@ internal static class TopicResult
 
     public static CommandResult OfOne(TopicDescription topic)
     {
-        TopicConfiguration settings = topic.Configuration;
-        ResultTable facts = new ResultTable("SETTING", "VALUE")
-            .Add("name", topic.Name)
-            .Add("id", topic.Id)
-            .Add("version", topic.Version.ToString(CultureInfo.InvariantCulture))
-            .Add("created", InstantText.Format(topic.Created.ToUnixTimeMilliseconds()))
-            .Add("cleanup-policy", Word(settings.Cleanup))
-            .Add("retention", TopicSettingText.Duration(settings.Retention))
-            .Add("retention-bytes", TopicSettingText.Size(settings.RetentionBytes))
-            .Add("segment-bytes", TopicSettingText.Size(settings.SegmentBytes))
-            .Add("segment-age", TopicSettingText.Duration(settings.SegmentAge))
-            .Add("max-message-bytes", TopicSettingText.Size(settings.MaxMessageBytes))
-            .Add("flush-mode", Word(settings.Flush))
-            .Add("flush-interval", TopicSettingText.Duration(settings.FlushInterval))
-            .Add("replication-factor", Number(settings.ReplicationFactor))
-            .Add("min-in-sync-replicas", Number(settings.MinInSyncReplicas))
-            .Add("unclean-leader-election", Flag(settings.UncleanLeaderElection))
-            .Add("max-attempts", Number(settings.MaxAttempts))
-            .Add("visibility", TopicSettingText.Duration(settings.Visibility))
-            .Add("retry-backoff", TopicSettingText.Duration(settings.RetryBackoff))
-            .Add("retry-backoff-type", Word(settings.RetryBackoffType))
-            .Add("dead-letter", Flag(settings.DeadLetter))
-            .Add("dead-letter-expired", Flag(settings.DeadLetterExpired))
-            .Add("timestamps", Word(settings.Timestamps))
-            .Add("timestamp-difference", settings.TimestampDifference == Timeout.InfiniteTimeSpan ? "any" : TopicSettingText.Duration(settings.TimestampDifference))
-            .Add("deduplication-window", settings.DeduplicationWindow == TimeSpan.Zero ? "none" : TopicSettingText.Duration(settings.DeduplicationWindow))
-            .Add("priority-weights", settings.PriorityWeights ?? "-")
-            .Add("priority-unit", Word(settings.PriorityUnit))
-            .Add("tracing", settings.Tracing ?? "-")
-            .Add("schema-validation", Word(settings.SchemaValidation))
-            .Add("partitioner", Word(settings.Partitioner));
+        ResultTable facts = new ResultTable("SETTING", "VALUE", "DEFAULT")
+            .Add("name", topic.Name, string.Empty)
+            .Add("id", topic.Id, string.Empty)
+            .Add("version", topic.Version.ToString(CultureInfo.InvariantCulture), string.Empty)
+            .Add("created", InstantText.Format(topic.Created.ToUnixTimeMilliseconds()), string.Empty);
+        foreach (((string name, string value), (_, string usual)) in Lines(topic.Configuration).Zip(Lines(topic.Defaults ?? topic.Configuration)))
+        {
+            facts.Add(name, value, usual == value ? string.Empty : usual);
+        }
+
         ResultTable partitions = new ResultTable("PARTITION", "LEADER", "EPOCH", "REPLICAS", "IN-SYNC", "ELIGIBLE", "KEY-HASHES").AlignRight("PARTITION", "EPOCH");
         foreach (PartitionDescription partition in topic.Partitions)
         {
@@ -78,6 +57,35 @@ internal static class TopicResult
 
         return new CommandResult(ToJson(topic), facts, partitions);
     }
+
+    private static (string Name, string Value)[] Lines(TopicConfiguration settings) =>
+    [
+        ("cleanup-policy", Word(settings.Cleanup)),
+        ("retention", TopicSettingText.Duration(settings.Retention)),
+        ("retention-bytes", TopicSettingText.Size(settings.RetentionBytes)),
+        ("segment-bytes", TopicSettingText.Size(settings.SegmentBytes)),
+        ("segment-age", TopicSettingText.Duration(settings.SegmentAge)),
+        ("max-message-bytes", TopicSettingText.Size(settings.MaxMessageBytes)),
+        ("flush-mode", Word(settings.Flush)),
+        ("flush-interval", TopicSettingText.Duration(settings.FlushInterval)),
+        ("replication-factor", Number(settings.ReplicationFactor)),
+        ("min-in-sync-replicas", Number(settings.MinInSyncReplicas)),
+        ("unclean-leader-election", Flag(settings.UncleanLeaderElection)),
+        ("max-attempts", Number(settings.MaxAttempts)),
+        ("visibility", TopicSettingText.Duration(settings.Visibility)),
+        ("retry-backoff", TopicSettingText.Duration(settings.RetryBackoff)),
+        ("retry-backoff-type", Word(settings.RetryBackoffType)),
+        ("dead-letter", Flag(settings.DeadLetter)),
+        ("dead-letter-expired", Flag(settings.DeadLetterExpired)),
+        ("timestamps", Word(settings.Timestamps)),
+        ("timestamp-difference", settings.TimestampDifference == Timeout.InfiniteTimeSpan ? "any" : TopicSettingText.Duration(settings.TimestampDifference)),
+        ("deduplication-window", settings.DeduplicationWindow == TimeSpan.Zero ? "none" : TopicSettingText.Duration(settings.DeduplicationWindow)),
+        ("priority-weights", settings.PriorityWeights ?? "-"),
+        ("priority-unit", Word(settings.PriorityUnit)),
+        ("tracing", settings.Tracing ?? "-"),
+        ("schema-validation", Word(settings.SchemaValidation)),
+        ("partitioner", Word(settings.Partitioner)),
+    ];
 
     private static JsonObject ToJson(TopicDescription topic)
     {
@@ -98,7 +106,7 @@ internal static class TopicResult
             });
         }
 
-        return new JsonObject
+        JsonObject document = new()
         {
             ["name"] = topic.Name,
             ["id"] = topic.Id,
@@ -107,6 +115,12 @@ internal static class TopicResult
             ["settings"] = TopicSettingText.ToJson(topic.Configuration),
             ["partitions"] = partitions,
         };
+        if (topic.Defaults is { } defaults)
+        {
+            document["defaults"] = TopicSettingText.ToJson(defaults);
+        }
+
+        return document;
     }
 
     private static string Nodes(IReadOnlyList<string> nodes) => nodes.Count == 0 ? "-" : string.Join(',', nodes);

@@ -51,7 +51,7 @@ public sealed class GoQueueAdmin
     {
         GetTopicResponse answer =
             await caller.CallAsync("GetTopic", new GetTopicRequest { Name = name }, GetTopicResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false);
-        return TopicMapping.FromWire(answer.Topic);
+        return TopicMapping.FromWire(answer.Topic) with { Defaults = answer.Defaults is { } defaults ? TopicMapping.FromWire(defaults) : null };
     }
 
     /// <summary>Changes settings of a topic. Codes: UnknownTopic, InvalidConfiguration, PreconditionFailed.</summary>

@@ -14,6 +14,9 @@ public sealed record TopicDescription
     /// <summary>The settings, all set.</summary>
     public required TopicConfiguration Configuration { get; init; }
 
+    /// <summary>The settings that a topic gets which is created now without any. Null unless it comes from <see cref="GoQueueAdmin.DescribeTopicAsync"/>.</summary>
+    public TopicConfiguration? Defaults { get; init; }
+
     /// <summary>The partitions by number.</summary>
     public required IReadOnlyList<PartitionDescription> Partitions { get; init; }
 

@@ -36,6 +36,18 @@ public sealed class TopicTests(RunningBroker broker) : IClassFixture<RunningBrok
     }
 
     [Fact]
+    public async Task The_default_stands_beside_a_setting_that_differs_from_it()
+    {
+        string topic = await broker.CreateTopicAsync("--max-attempts", "7");
+
+        string[][] lines = [.. (await broker.RunAsync("topic", "describe", topic)).Text.Split('\n').Select(static line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))];
+
+        Assert.Contains(lines, static line => line is ["max-attempts", "7", "3"]);
+        Assert.Contains(lines, static line => line is ["dead-letter", "true"]);
+        Assert.Equal(3, JsonDocument.Parse((await broker.RunAsync("topic", "describe", topic, "-o", "json")).Output).RootElement.GetProperty("defaults").GetProperty("maxAttempts").GetInt32());
+    }
+
+    [Fact]
     public async Task A_deleted_topic_comes_back_with_its_messages()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");

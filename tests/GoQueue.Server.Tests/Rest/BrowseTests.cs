@@ -39,6 +39,19 @@ public sealed class BrowseTests(NodeFixture fixture) : IClassFixture<NodeFixture
     }
 
     [Fact]
+    public async Task A_topic_is_told_with_the_defaults_of_its_settings()
+    {
+        await node.CreateTopicAsync("usual");
+        await node.CreateTopicAsync("unusual", settings: """{"maxAttempts":7}""");
+
+        JsonElement unusual = (await node.SendAsync("GET", "/v1/topics/unusual")).Json;
+
+        Assert.Equal(7, unusual.GetProperty("settings").GetProperty("maxAttempts").GetInt32());
+        Assert.Equal((await node.SendAsync("GET", "/v1/topics/usual")).Json.GetProperty("settings").GetRawText(), unusual.GetProperty("defaults").GetRawText());
+        Assert.False((await node.SendAsync("GET", "/v1/topics?prefix=unusual")).Json.GetProperty("topics")[0].TryGetProperty("defaults", out _));
+    }
+
+    [Fact]
     public async Task A_search_finds_by_key_header_and_text_and_says_how_much_it_has_seen()
     {
         await node.CreateTopicAsync("search", partitions: 2);

@@ -34,6 +34,14 @@ export async function scenarios(kit) {
     await until('every node tells its version and its disk', async () => (await rest('GET', '/v1/admin/brokers')).brokers.every((broker) => broker.version && broker.diskFreeBytes > 0));
   });
 
+  await check('settings that differ from the defaults stand apart, with the default', async () => {
+    await visit('topics/orders/settings');
+    const own = page.getByRole('region', { name: 'Settings that differ from the defaults' }).locator('tbody tr');
+    await own.first().waitFor();
+    assert.deepEqual((await own.allInnerTexts()).map((row) => row.split(/\s+/).join(' ')).sort(), ['maxAttempts 5 3', 'maxMessageBytes 8388608 1048576', 'minInSyncReplicas 1 2', 'retryBackoffMs 0 1000', 'tracing 100% failures']);
+    await shoot('settings');
+  });
+
   await check('numbers keep their digits', async () => {
     await open('topics/orders');
     await see('customer-1');

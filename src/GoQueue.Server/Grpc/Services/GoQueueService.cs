@@ -30,7 +30,7 @@ internal sealed class GoQueueService(ITopicRequests topics, IPartitionRoutes par
 
     [Needs(AccessActions.Describe, ResourceKind.Topic, "name")]
     public override Task<V1.GetTopicResponse> GetTopic(V1.GetTopicRequest request, ServerCallContext context) =>
-        Task.FromResult(new V1.GetTopicResponse { Topic = Topic(topics.Describe(request.Name)) });
+        Task.FromResult(new V1.GetTopicResponse { Topic = Topic(topics.Describe(request.Name)), Defaults = TopicMapping.ToWire(topics.Defaults) });
 
     [NeedsNoRight]
     public override Task<V1.ListTopicsResponse> ListTopics(V1.ListTopicsRequest request, ServerCallContext context)

@@ -49,7 +49,7 @@ internal static class RestDocs
     };
 
     public static readonly EndpointDoc GetTopic = new(
-        "Get a topic", "The ETag is its version.", Topics, [new(200, typeof(TopicAnswer), TopicExample), Fails(400), Fails(404)]);
+        "Get a topic", "With the defaults of its settings. The ETag is its version.", Topics, [new(200, typeof(TopicAnswer), TopicExample), Fails(400), Fails(404)]);
 
     public static readonly EndpointDoc AlterTopic = new(
         "Change settings of a topic",

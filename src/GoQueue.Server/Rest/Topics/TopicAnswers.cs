@@ -21,6 +21,9 @@ internal sealed record TopicAnswer
 
     public required TopicSettingsBody Settings { get; init; }
 
+    [Description("The settings that a topic gets which is created now without any. Absent in lists.")]
+    public TopicSettingsBody? Defaults { get; init; }
+
     public required IReadOnlyList<PartitionAnswer> Partitions { get; init; }
 
     public static TopicAnswer Of(TopicImage topic) => new()

@@ -138,7 +138,7 @@ internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, Topic
             : Problem.WriteAsync(context, wrong));
     }
 
-    private static async Task ChangeAsync(HttpContext context, Precondition expected, Func<string, PlanChoice, long?, ValueTask<Result<Planned<TopicImage>>>> change)
+    private async Task ChangeAsync(HttpContext context, Precondition expected, Func<string, PlanChoice, long?, ValueTask<Result<Planned<TopicImage>>>> change)
     {
         PlanChoice choice = new();
         Result<Planned<TopicImage>> ran = PlannedCall.Read(context, choice) is { } mistake ? mistake
@@ -146,7 +146,7 @@ internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, Topic
         await (ran is { IsOk: true, Value.Plan: { } plan } ? JsonReply.AnswerAsync<V1.Plan>(context, plan, static shown => shown) : AnswerAsync(context, ran.IsOk ? ran.Value.Answer! : ran.Error, StatusCodes.Status200OK));
     }
 
-    private static Task AnswerAsync(HttpContext context, Result<TopicImage> result, int status)
+    private Task AnswerAsync(HttpContext context, Result<TopicImage> result, int status)
     {
         if (!result.TryGet(out TopicImage? topic, out Error error))
         {
@@ -154,7 +154,7 @@ internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, Topic
         }
 
         context.Response.Headers.ETag = $"\"{topic.Version}\"";
-        return SendAsync(context, status, Shown(context, topic), RestJson.Strict.TopicAnswer);
+        return SendAsync(context, status, Shown(context, topic) with { Defaults = TopicSettingsJson.ToBody(rest.Topics.Defaults) }, RestJson.Strict.TopicAnswer);
     }
 
     private static TopicAnswer Shown(HttpContext context, TopicImage topic) => TopicAnswer.Of(topic) with { Name = context.Shown(topic.Name) };
