@@ -83,12 +83,17 @@ export interface TopicStats {
   messages: number | null;
   sizeBytes: number | null;
   oldestMs: number | null;
+  /** In the order "busy". */
+  lastHourMessages?: number;
+  /** In the order "idle"; absent when nothing is kept. */
+  lastUsedMs?: number;
 }
 
 export interface TopicPage {
   topics: TopicStats[];
   nextPageToken?: string;
   total: number;
+  unmeasured: number;
 }
 
 export interface DeletedTopic {

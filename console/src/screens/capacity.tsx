@@ -2,12 +2,12 @@ import { useState } from 'preact/hooks';
 import { call } from '../api';
 import { bytes, count, duration } from '../format';
 import { useLive } from '../live';
-import type { Quota, QuotaUse, Rates, Session, Tenant, TopicPage } from '../model';
-import { link } from '../route';
+import type { Quota, QuotaUse, Rates, Session, Tenant, TopicStats } from '../model';
 import { Empty, Facts, Field, Loaded, State, Time } from '../ui/basics';
 import { Dialog } from '../ui/dialog';
 import { type Plannable, Planned } from '../ui/plan';
-import { Table } from '../ui/table';
+import { type Column, Table } from '../ui/table';
+import { Ranking } from './ranking';
 import { keptFor } from './topics';
 
 type Limit = Exclude<keyof Quota, 'tenant' | 'user' | 'client' | 'used'>;
@@ -25,12 +25,18 @@ const limits: [Limit, string, keyof QuotaUse, (value: number) => string][] = [
   ['maxDelayedMessages', 'Delayed messages', 'delayedMessages', count],
 ];
 
+const oldest: Column<TopicStats> = { name: 'Oldest', cell: (topic) => (topic.oldestMs === null ? '–' : <Time at={topic.oldestMs} />), isExtra: true };
+const kept: Column<TopicStats> = { name: 'Kept for', cell: keptFor, isExtra: true };
+const created: Column<TopicStats> = { name: 'Created', cell: (topic) => <Time at={topic.createdMs} />, isExtra: true };
+
 export function CapacityScreen({ session }: { session: Session }) {
   return (
     <>
       <h1 tabIndex={-1}>Capacity and tenants</h1>
       <Disk />
-      <Largest />
+      <Ranking title="Largest topics" sort="size" more={[oldest, kept]} />
+      <Ranking title="Busiest topics" sort="busy" more={[kept]} />
+      <Ranking title="Longest unused topics" sort="idle" more={[created]} hint="By the last message, or the last progress of a group. Readers without a group leave no trace." />
       {session.admin && <Tenants session={session} />}
     </>
   );
@@ -56,29 +62,6 @@ function Disk() {
         );
       }}
     </Loaded>
-  );
-}
-
-/** Who fills the disks. */
-function Largest() {
-  const live = useLive('largest', async (signal) => (await call<TopicPage>('v1/topic/stats?sort=size&pageSize=5', { signal })).topics, 60_000);
-  return (
-    <>
-      <h2>Largest topics</h2>
-      <Loaded live={live}>
-        {(topics) => topics.length === 0 ? <Empty title="There are no topics yet." /> : (
-          <div class="below">
-            <Table label="Largest topics" rows={topics} rowKey={(topic) => topic.id} columns={[
-              { name: 'Name', cell: (topic) => <a href={link(['topics', topic.name])}>{topic.name}</a>, class: 'name' },
-              { name: 'Size', cell: (topic) => (topic.sizeBytes === null ? 'unknown' : `${bytes(topic.sizeBytes)}${topic.replicationFactor > 1 ? `, ${topic.replicationFactor} times` : ''}`), isFigure: true },
-              { name: 'Oldest', cell: (topic) => (topic.oldestMs === null ? '–' : <Time at={topic.oldestMs} />), isExtra: true },
-              { name: 'Kept for', cell: (topic) => keptFor(topic) },
-            ]} />
-            <p class="pages"><a href={link(['topics'], { sort: 'size' })}>All by size</a></p>
-          </div>
-        )}
-      </Loaded>
-    </>
   );
 }
 

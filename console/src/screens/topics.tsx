@@ -8,10 +8,11 @@ import { Empty, Field, Loaded, type Mood, Search, State, Time } from '../ui/basi
 import { Act, Dialog } from '../ui/dialog';
 import { Table } from '../ui/table';
 import { DeletedTopics } from './deleted';
+import { orderColumns, Unmeasured } from './ranking';
 
 const pageSize = 50;
 
-const orders: [string, string][] = [['', 'By name'], ['size', 'Largest first'], ['partitions', 'Most partitions first'], ['created', 'Newest first']];
+const orders: [string, string][] = [['', 'By name'], ['size', 'Largest first'], ['busy', 'Busiest first'], ['idle', 'Longest unused first'], ['partitions', 'Most partitions first'], ['created', 'Newest first']];
 
 export function TopicsScreen({ route, session }: { route: Route; session: Session }) {
   const search = route.query.get('search') ?? '';
@@ -19,7 +20,7 @@ export function TopicsScreen({ route, session }: { route: Route; session: Sessio
   const [isCreating, setCreating] = useState(false);
   const sort = route.query.get('sort') ?? '';
   const where = address('v1/topic/stats', { search, sort, pageToken: after, pageSize });
-  const live = useLive(where, (signal) => call<TopicPage>(where, { signal }), sort === 'size' ? 60_000 : 10_000); // which asks every partition
+  const live = useLive(where, (signal) => call<TopicPage>(where, { signal }), ['size', 'busy', 'idle'].includes(sort) ? 60_000 : 10_000); // which ask every partition
   const rates = useRates(live.data, live.at);
   return (
     <>
@@ -37,9 +38,10 @@ export function TopicsScreen({ route, session }: { route: Route; session: Sessio
             search || after ? <Empty title={`No topic has “${search}” in its name.`} /> : <Empty title="There are no topics yet." command="goqueue topic create orders" />
           ) : (
             <>
-              <Table label="Topics" columns={columns(rates)} rows={page.topics} rowKey={(topic) => topic.name} />
+              <Table label="Topics" columns={[...columns(rates), ...(orderColumns[sort] ?? [])]} rows={page.topics} rowKey={(topic) => topic.name} />
               <div class="pages">
                 <span>{count(page.total)} {page.total === 1 ? 'topic' : 'topics'}</span>
+                <Unmeasured page={page} />
                 {after && <a href={changed(route, { after: undefined })}>First page</a>}
                 {page.nextPageToken && <a href={changed(route, { after: page.nextPageToken })}>Next page</a>}
               </div>

@@ -20,6 +20,7 @@ internal static class TopicCommands
         Command group = tree.AddGroup(null, new Command("topic", "Create, list, describe, alter, delete and restore topics."), CommandText.None);
         AddCreate(tree, group);
         AddList(tree, group);
+        TopicStatsCommand.AddTo(tree, group);
         AddDescribe(tree, group);
         AddAlter(tree, group);
         AddPartitions(tree, group);

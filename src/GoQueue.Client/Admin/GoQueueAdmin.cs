@@ -44,6 +44,12 @@ public sealed class GoQueueAdmin
         return [.. answer.Topics.Select(TopicMapping.FromWire)];
     }
 
+    /// <summary>A page of topics with how much they hold and how much they are used. Codes: InvalidArgument.</summary>
+    /// <param name="request">Which ones, and in which order.</param>
+    /// <param name="cancellationToken">Stops waiting.</param>
+    public async Task<ListTopicStatsResponse> ListTopicStatsAsync(ListTopicStatsRequest request, CancellationToken cancellationToken = default) =>
+        await caller.CallAsync("ListTopicStats", request, ListTopicStatsResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false);
+
     /// <summary>One topic. Codes: UnknownTopic.</summary>
     /// <param name="name">Name of the topic.</param>
     /// <param name="cancellationToken">Stops waiting.</param>

@@ -54,6 +54,7 @@ internal static class GrpcExtensions
         services.AddSingleton<TopicDeletion>();
         services.AddSingleton<TopicBrowser>();
         services.AddSingleton<MessageSearch>();
+        services.AddSingleton<Func<TopicSurvey>>(static all => all.GetRequiredService<TopicSurvey>);
         services.AddSingleton<GoQueueService>();
         services.AddSingleton(Reflection.V1Service);
         services.AddSingleton(Reflection.V1AlphaService);

@@ -68,6 +68,8 @@ internal static class ServerServices
         services.AddSingleton<ActPlans>();
         services.AddSingleton<ClusterAdmin>();
         services.AddSingleton<NodeSurvey>();
+        services.AddSingleton<PartitionFigures>();
+        services.AddSingleton<TopicSurvey>();
         services.AddSingleton<TroubleTimes>();
         services.AddHostedService(static all => all.GetRequiredService<TroubleTimes>());
         services.AddSingleton<ClusterService>();

@@ -36,6 +36,25 @@ public sealed class TopicTests(RunningBroker broker) : IClassFixture<RunningBrok
     }
 
     [Fact]
+    public async Task The_busiest_topics_stand_first_with_their_messages_of_the_last_hour()
+    {
+        foreach ((string topic, string count) in new[] { ("ranked-a", "1"), ("ranked-b", "3"), ("ranked-c", "2") })
+        {
+            await broker.RunAsync("topic", "create", topic);
+            await broker.RunAsync("produce", topic, "--count", count);
+        }
+
+        JsonElement busiest = default;
+        await Testing.Eventually.TrueAsync(
+            async () => (busiest = JsonDocument.Parse((await broker.RunAsync("topic", "stats", "--prefix", "ranked-", "--sort", "busy", "--max", "2", "-o", "json")).Output).RootElement).GetProperty("unmeasured").GetInt32() == 0,
+            "every leader has answered");
+
+        Assert.Equal([("ranked-b", 3), ("ranked-c", 2)], busiest.GetProperty("topics").EnumerateArray().Select(static topic => (topic.GetProperty("name").GetString(), topic.GetProperty("lastHourMessages").GetInt32())));
+        Assert.Equal(3, busiest.GetProperty("total").GetInt32());
+        Assert.Contains("LAST-USED", (await broker.RunAsync("topic", "stats", "--sort", "idle")).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_default_stands_beside_a_setting_that_differs_from_it()
     {
         string topic = await broker.CreateTopicAsync("--max-attempts", "7");

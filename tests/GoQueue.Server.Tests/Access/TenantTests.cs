@@ -50,6 +50,21 @@ public sealed class TenantTests
     }
 
     [Fact]
+    public async Task A_tenant_gets_the_figures_of_its_own_topics_by_the_names_it_gave_them()
+    {
+        await using SecureNode node = await SecureNode.StartAsync();
+        string acme = await KeyAsync(node, "acme");
+        await node.SendAsync(node.AdminKey, "POST", "/v1/topics", """{"name":"orders-of-others","partitions":1}""");
+        await node.SendAsync(acme, "POST", "/v1/topics", """{"name":"orders","partitions":1}""");
+        await using GoQueueClient client = node.Connect(acme);
+
+        ListTopicStatsResponse answer = await client.Admin.ListTopicStatsAsync(new ListTopicStatsRequest { Prefix = "orders", Order = TopicOrder.Idle });
+
+        Assert.Equal(("orders", 1), (Assert.Single(answer.Topics).Topic, answer.Total));
+        Assert.Equal("""["orders"]""", Names(await node.SendAsync(acme, "GET", "/v1/topic/stats?sort=busy"), "topics", "name"));
+    }
+
+    [Fact]
     public async Task Dead_letters_go_back_to_the_topic_of_their_tenant_and_others_see_nothing_of_it()
     {
         await using SecureNode node = await SecureNode.StartAsync();

@@ -42,6 +42,15 @@ export async function scenarios(kit) {
     await shoot('settings');
   });
 
+  await check('capacity names the busiest topic, and the one that is unused for the longest time', async () => {
+    const first = (name) => page.getByRole('region', { name }).locator('tbody tr').first().innerText();
+    await until('every leader has answered', async () => {
+      await open('capacity');
+      return /^orders\s+3\s/.test(await first('Busiest topics')) && /^plain\s+nothing is kept/.test(await first('Longest unused topics'));
+    });
+    await shoot('capacity');
+  });
+
   await check('numbers keep their digits', async () => {
     await open('topics/orders');
     await see('customer-1');

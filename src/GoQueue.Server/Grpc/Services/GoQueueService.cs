@@ -19,7 +19,7 @@ namespace GoQueue.Server.Grpc.Services;
 /// The plain calls of <c>goqueue.v1.GoQueue</c>: each translates between the protocol and the broker's ports. Publishing and reading are served by
 /// <see cref="Publishing.PublishMethods"/> and <see cref="Reading.ReadMethods"/>, which go before this class.
 /// </summary>
-internal sealed class GoQueueService(ITopicRequests topics, IPartitionRoutes partitions, IProducerRequests producers, Func<IGroupRequests> groups, Func<IDeletedTopicRequests> deleted, TopicChanges changes, TopicDeletion deletion, MessageRemoval removal, MessageSearch search, MetadataPoll metadata, AccessGate access) : V1.GoQueue.GoQueueBase
+internal sealed class GoQueueService(ITopicRequests topics, IPartitionRoutes partitions, IProducerRequests producers, Func<IGroupRequests> groups, Func<IDeletedTopicRequests> deleted, TopicChanges changes, TopicDeletion deletion, MessageRemoval removal, MessageSearch search, Func<TopicSurvey> survey, MetadataPoll metadata, AccessGate access) : V1.GoQueue.GoQueueBase
 {
     [Needs(AccessActions.Create, ResourceKind.Topic, "name")]
     public override async Task<V1.CreateTopicResponse> CreateTopic(V1.CreateTopicRequest request, ServerCallContext context)
@@ -46,6 +46,9 @@ internal sealed class GoQueueService(ITopicRequests topics, IPartitionRoutes par
 
         return Task.FromResult(answer);
     }
+
+    [NeedsNoRight]
+    public override Task<V1.ListTopicStatsResponse> ListTopicStats(V1.ListTopicStatsRequest request, ServerCallContext context) => TopicStatsCall.AnswerAsync(survey(), context.GetHttpContext(), request);
 
     [Needs(AccessActions.Alter, ResourceKind.Topic, "name")]
     public override async Task<V1.AlterTopicResponse> AlterTopic(V1.AlterTopicRequest request, ServerCallContext context)

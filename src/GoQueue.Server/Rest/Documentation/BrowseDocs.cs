@@ -66,7 +66,7 @@ internal static class BrowseDocs
         [
             new(200, typeof(TopicStatsAnswer), """
                 {"topics":[{"name":"orders","id":"8d9f0b6c2f5e4f0c9a7f6f0f7c1d2e3a","createdMs":1767225600000,"partitions":3,"replicationFactor":3,"cleanupPolicy":"delete","retentionMs":604800000,
-                            "offline":0,"underMinInSync":0,"underReplicated":0,"messages":4711}],"total":1}
+                            "offline":0,"underMinInSync":0,"underReplicated":0,"messages":4711}],"total":1,"unmeasured":0}
                 """),
             Fails(400), Fails(503),
         ])
@@ -74,7 +74,7 @@ internal static class BrowseDocs
         Parameters =
         [
             new("topic", "string", "Only this one.", "orders"),
-            new("sort", "string", "What comes first: name (default), or the largest size, the most partitions, the newest by created.", "size"),
+            new("sort", "string", "What comes first: name (default), or the largest size, the most partitions, the newest by created, busy for the most messages in the last hour, idle for the longest unused.", "size"),
             .. RestDocs.Pages,
         ],
     };

@@ -1,0 +1,60 @@
+using GoQueue.Core;
+using GoQueue.Server.Administration;
+using GoQueue.Server.Grpc.Protocol;
+using GoQueue.Server.Rest;
+using GoQueue.Server.Rest.Topics;
+using V1 = GoQueue.Contracts.V1;
+
+namespace GoQueue.Server.Grpc.Services;
+
+/// <summary><c>ListTopicStats</c>: between the messages of the protocol and <see cref="TopicSurvey"/>.</summary>
+internal static class TopicStatsCall
+{
+    public static async Task<V1.ListTopicStatsResponse> AnswerAsync(TopicSurvey survey, HttpContext http, V1.ListTopicStatsRequest request)
+    {
+        TopicOrder order = Enum.IsDefined((TopicOrder)request.Order) ? (TopicOrder)request.Order : throw Refusal.Of(ErrorCode.InvalidArgument, $"order {(int)request.Order} is not known here");
+        NamePage page = NamePage.Of(request.Search, request.HasPageSize ? request.PageSize : TopicSurvey.UsualPage, request.PageToken).OrRefuse() with { Prefix = request.Prefix };
+        TopicStatsAnswer found = (await survey.ListAsync(http, page, order, only: null)).OrRefuse();
+        return new V1.ListTopicStatsResponse { Topics = { found.Topics.Select(ToWire) }, NextPageToken = found.NextPageToken ?? string.Empty, Total = found.Total, Unmeasured = found.Unmeasured };
+    }
+
+    private static V1.TopicStats ToWire(TopicStats line)
+    {
+        V1.TopicStats wire = new()
+        {
+            Topic = line.Name,
+            CreatedMs = line.CreatedMs,
+            Partitions = line.Partitions,
+            ReplicationFactor = line.ReplicationFactor,
+            Offline = line.Offline,
+            UnderMinInSync = line.UnderMinInSync,
+            UnderReplicated = line.UnderReplicated,
+        };
+        if (line.Messages is { } messages)
+        {
+            wire.Messages = messages;
+        }
+
+        if (line.SizeBytes is { } size)
+        {
+            wire.SizeBytes = size;
+        }
+
+        if (line.OldestMs is { } oldest)
+        {
+            wire.OldestMs = oldest;
+        }
+
+        if (line.LastHourMessages is { } recent)
+        {
+            wire.LastHourMessages = recent;
+        }
+
+        if (line.LastUsedMs is { } used)
+        {
+            wire.LastUsedMs = used;
+        }
+
+        return wire;
+    }
+}
