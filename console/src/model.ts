@@ -166,7 +166,7 @@ export interface Group {
   coordinator: string | null;
   lastRebalance: string | null;
   lastRebalanceMs: number | null;
-  members: { member: string; instanceId: string | null; clientHost: string; topics: string[]; assignment: { topic: string; partition: number }[] }[];
+  members: { member: string; instanceId: string | null; clientHost: string; client: string | null; topics: string[]; assignment: { topic: string; partition: number }[] }[];
   partitions: GroupPartition[];
 }
 

@@ -75,7 +75,8 @@ export function GroupScreen({ name, session }: { name: string; session: Session 
                     columns={[
                       { name: 'Member', cell: (member) => <Said text={member.instanceId ?? member.member} /> },
                       { name: 'Address', cell: (member) => <Said text={member.clientHost} /> },
-                      { name: 'Reads', cell: (member) => several(member.assignment.length, 'partition') },
+                      { name: 'Client', cell: (member) => (member.client ? <Said text={member.client} /> : 'does not say') },
+                      { name: 'Reads', cell: (member) => held(member.assignment), isExtra: true },
                     ]}
                   />
                 </>
@@ -117,6 +118,13 @@ function Pause({ name, isPaused, path, close }: { name: string; isPaused: boolea
   const [was] = useState(isPaused); // what one looks at while the page goes on
   const act = `${was ? 'Resume' : 'Pause'} ${name}`;
   return <PlanDialog title={act} name={act} act={{ path: `${path}/pause`, body: { resume: was } }} close={close}>{!was && <p class="muted">What its consumers have can still be finished.</p>}</PlanDialog>;
+}
+
+const mostNamed = 8;
+
+function held(partitions: { topic: string; partition: number }[]): string {
+  const named = partitions.slice(0, mostNamed).map(({ topic, partition }) => `${topic}/${partition}`).join(', ');
+  return partitions.length > mostNamed ? `${named} and ${partitions.length - mostNamed} more` : named || 'nothing';
 }
 
 const sum = (partitions: GroupPartition[], of: (partition: GroupPartition) => number) => partitions.reduce((total, partition) => total + of(partition), 0);

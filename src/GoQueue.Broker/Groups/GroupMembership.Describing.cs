@@ -20,9 +20,14 @@ public sealed partial class GroupMembership
         coordinators.Of(metadata.Image, group.Name),
         group.LastRebalance,
         group.LastRebalanceAt,
-        [.. group.Members.Select(member => new MemberDescription(
-            member.Id.ToString(), member.InstanceId, member.ClientHost, member.Epoch, member.Topics, group.PartitionsOf(member.Id.Number).Assigned))],
+        [.. group.Members.Select(member => Describe(group, member))],
         []);
+
+    private static MemberDescription Describe(GroupImage group, MemberImage member)
+    {
+        (string host, string? client) = MemberOrigin.Split(member.ClientHost);
+        return new MemberDescription(member.Id.ToString(), member.InstanceId, host, member.Epoch, member.Topics, group.PartitionsOf(member.Id.Number).Assigned) { Client = client };
+    }
 
     private static GroupState StateOf(GroupImage group) =>
         group.IsPaused ? GroupState.Paused

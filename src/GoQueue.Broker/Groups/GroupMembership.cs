@@ -1,4 +1,3 @@
-using System.Text;
 using GoQueue.Broker.Controller;
 using GoQueue.Broker.Requests.Groups;
 using GoQueue.Core;
@@ -85,7 +84,7 @@ public sealed partial class GroupMembership
             Id = default,
             JoinId = request.JoinId is { } chosen ? JoinId.Of(chosen) : new JoinId(environment.NewId()),
             InstanceId = request.InstanceId,
-            ClientHost = Shown(request.ClientHost),
+            ClientHost = MemberOrigin.Join(request.ClientHost, request.Client),
             Topics = [.. request.Topics.Distinct().Order(StringComparer.Ordinal)],
             SessionTimeout = TimeSpan.FromMilliseconds(Math.Floor((request.SessionTimeout ?? options.SessionTimeout).TotalMilliseconds)),
         };
@@ -327,9 +326,6 @@ public sealed partial class GroupMembership
             image = metadata.Image;
         }
     }
-
-    /// <summary>What callers say of themselves, as far as it can be shown anywhere.</summary>
-    private static string Shown(string host) => host.Length <= MemberImage.MaxHostLength && Ascii.IsValid(host) ? host : "unknown";
 
     private Result<GroupMember> Find(string name, MemberIdentity identity)
     {

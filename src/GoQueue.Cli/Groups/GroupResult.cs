@@ -38,10 +38,10 @@ internal static class GroupResult
             facts.Add("no dead letters", $"{position.Partition}: {position.DeadLetterError}");
         }
 
-        ResultTable members = new("MEMBER", "INSTANCE", "HOST", "PARTITIONS");
+        ResultTable members = new("MEMBER", "INSTANCE", "HOST", "CLIENT", "PARTITIONS");
         foreach (ConsumerGroupMember member in group.Members)
         {
-            members.Add(member.Id, member.InstanceId ?? "-", member.Host, member.Assignment.Count == 0 ? "-" : string.Join(' ', member.Assignment));
+            members.Add(member.Id, member.InstanceId ?? "-", member.Host, member.Client ?? "-", member.Assignment.Count == 0 ? "-" : string.Join(' ', member.Assignment));
         }
 
         ResultTable positions = new ResultTable("TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "AGE", "IN-FLIGHT", "MEMBER").AlignRight("PARTITION", "COMMITTED", "END", "LAG", "AGE", "IN-FLIGHT");
@@ -90,6 +90,7 @@ internal static class GroupResult
             ["member"] = member.Id,
             ["instanceId"] = member.InstanceId,
             ["clientHost"] = member.Host,
+            ["client"] = member.Client,
             ["epoch"] = member.Epoch,
             ["topics"] = Array(member.Topics, static topic => JsonValue.Create(topic)),
             ["assignment"] = Array(member.Assignment, static partition => new JsonObject { ["topic"] = partition.Topic, ["partition"] = partition.Partition }),

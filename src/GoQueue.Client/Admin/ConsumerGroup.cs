@@ -67,7 +67,11 @@ public sealed record ConsumerGroupDescription
 /// <param name="Epoch">The group's epoch that it has reached.</param>
 /// <param name="Topics">What it wants to read.</param>
 /// <param name="Assignment">What it reads.</param>
-public sealed record ConsumerGroupMember(string Id, string? InstanceId, string Host, int Epoch, IReadOnlyList<string> Topics, IReadOnlyList<PartitionName> Assignment);
+public sealed record ConsumerGroupMember(string Id, string? InstanceId, string Host, int Epoch, IReadOnlyList<string> Topics, IReadOnlyList<PartitionName> Assignment)
+{
+    /// <summary>Name and version of its client, as that said them when it joined; null when it said nothing.</summary>
+    public string? Client { get; init; }
+}
 
 /// <summary>Where a group stands in a partition.</summary>
 /// <param name="Partition">The partition.</param>

@@ -64,7 +64,10 @@ internal static class GroupMapping
         member.ClientHost,
         member.Epoch,
         [.. member.Topics],
-        [.. member.Assignment.Select(partition => new PartitionName(partition.Topic, partition.Partition))]);
+        [.. member.Assignment.Select(partition => new PartitionName(partition.Topic, partition.Partition))])
+    {
+        Client = member.HasClient ? member.Client : null,
+    };
 
     private static ConsumerGroupPosition FromWire(GroupPartition partition) => new(
         new PartitionName(partition.Topic, partition.Partition),

@@ -215,6 +215,7 @@ internal sealed partial class GroupMembership(GroupContext context)
             Assignor = GroupMapping.ToWire(options.Assignor),
             Start = GroupMapping.ToWire(options.Start),
             Order = GroupMapping.OrderOf(options),
+            Client = ClientSoftware.Of(context.Client),
             JoinId = joinId ??= Guid.NewGuid().ToString("N"),
         };
         if (options.InstanceId is { } instance)

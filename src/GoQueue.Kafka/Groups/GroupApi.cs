@@ -84,7 +84,7 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
 
         if (error == KafkaError.None && member.Length == 0)
         {
-            JoinRequest join = new(group, subscribed, GroupType.Exclusive, TimeSpan.FromMilliseconds(request.SessionMillis), request.InstanceId, client.Address) { JoinId = joinId, Assignor = Subscription.AssignorOf(request.Offers[0].Name) };
+            JoinRequest join = new(group, subscribed, GroupType.Exclusive, TimeSpan.FromMilliseconds(request.SessionMillis), request.InstanceId, client.Address) { Client = client.Software, JoinId = joinId, Assignor = Subscription.AssignorOf(request.Offers[0].Name) };
             (error, member) = (await broker.Groups.JoinAsync(join, gone)).TryGet(out Membership? joined, out Error refused)
                 ? (KafkaError.None, joined.Member)
                 : (refused.Code.ToGroupError(), string.Empty);

@@ -83,7 +83,7 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
             return new MemberNews(KafkaError.CoordinatorNotAvailable, "none of these topics exists yet", 0, null); // the client asks again soon
         }
 
-        JoinRequest join = new(group, wanted, Type, Session, InstanceId, client.Address) { JoinId = MemberId, Assignor = Assignor };
+        JoinRequest join = new(group, wanted, Type, Session, InstanceId, client.Address) { Client = client.Software, JoinId = MemberId, Assignor = Assignor };
         if (!(await broker.Groups.JoinAsync(join, gone)).TryGet(out Membership? joined, out Error refused))
         {
             return new MemberNews(refused.Code.ToGroupError(), refused.Detail, 0, null);

@@ -10,6 +10,9 @@ public interface IKafkaClient
     /// <summary>Its address, for people.</summary>
     string Address { get; }
 
+    /// <summary>Name and version of its library, for people; empty until it has said them (KIP-511).</summary>
+    string Software { get; set; }
+
     /// <summary>For the quotas of what it makes.</summary>
     Creator Creator { get; }
 

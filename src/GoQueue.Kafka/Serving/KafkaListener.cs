@@ -32,7 +32,8 @@ public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMete
     {
         switch (request)
         {
-            case ApiVersionsRequest:
+            case ApiVersionsRequest versions:
+                client.Software = string.IsNullOrEmpty(versions.Software) ? client.Software : $"{versions.Software}/{versions.SoftwareVersion}";
                 ApiVersionsRequest.Write(to, KafkaError.None);
                 return default;
             case MetadataRequest metadata:

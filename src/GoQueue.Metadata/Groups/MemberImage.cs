@@ -20,7 +20,7 @@ public sealed record MemberImage
     /// <summary>Of a static member, which gets its partitions back when it returns in time (G7); else null.</summary>
     public string? InstanceId { get; init; }
 
-    /// <summary>For people.</summary>
+    /// <summary>For people: its address, and in brackets behind it the client that it runs.</summary>
     public required string ClientHost { get; init; }
 
     /// <summary>Names and patterns (<see cref="TopicPattern"/>), in ordinal order. A topic that does not exist yet counts from its creation on.</summary>

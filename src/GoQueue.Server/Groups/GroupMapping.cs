@@ -194,6 +194,11 @@ internal sealed class GroupMapping(IMetadataView metadata)
             Topics = { member.Topics },
             Assignment = { Named(member.Assignment) },
         };
+        if (member.Client is { } client)
+        {
+            wire.Client = client;
+        }
+
         if (member.InstanceId is { } instance)
         {
             wire.InstanceId = instance;

@@ -28,6 +28,7 @@ internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing le
             request.HasInstanceId ? request.InstanceId : null,
             GroupMapping.HostOf(context.GetHttpContext()))
         {
+            Client = request.Client.Length > 0 ? request.Client : context.GetHttpContext().Request.Headers.UserAgent.ToString(),
             JoinId = request.HasJoinId ? request.JoinId : null,
             Assignor = request.Assignor switch
             {

@@ -56,6 +56,8 @@ internal sealed class KafkaCaller : IKafkaClient
 
     public string Address => connection.RemoteEndPoint?.ToString() ?? "a client";
 
+    public string Software { get; set; } = string.Empty;
+
     public bool MustLogIn => gate.IsOn && !isKnown;
 
     public void AcknowledgeReceived()

@@ -33,6 +33,20 @@ public sealed class GroupTests(RunningBroker broker) : IClassFixture<RunningBrok
         Assert.Equal(0, (await DescribeAsync(topic)).GetProperty("partitions").EnumerateArray().Sum(partition => partition.GetProperty("lag").GetInt64()));
     }
 
+    [Fact]
+    public async Task A_member_is_described_with_its_address_and_its_client()
+    {
+        string topic = await broker.CreateTopicAsync("--partitions", "1");
+        await broker.RunAsync("produce", topic, "-m", "a");
+        using GoQueueProcess reader = broker.Start("consume", topic, "--group", topic, "--exclusive");
+        await Eventually.TrueAsync(() => reader.OutputSoFar.Length > 0, "it has joined");
+
+        JsonElement member = Assert.Single((await DescribeAsync(topic)).GetProperty("members").EnumerateArray());
+
+        string version = Hosting.VersionCommand.Number;
+        Assert.Equal(("127.0.0.1", $"goqueue-dotnet/{version} goqueue-cli/{version}"), (member.GetProperty("clientHost").GetString(), member.GetProperty("client").GetString()));
+    }
+
     [Theory]
     [InlineData("--exclusive")]
     [InlineData("--key-order")]

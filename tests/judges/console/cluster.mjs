@@ -55,7 +55,7 @@ const again = /"code":"(NOT_LEADER|NOT_ENOUGH_REPLICAS|OVERLOADED|METADATA_UNAVA
 export const restOf = (node) => async (method, path, body, expected) => {
   let [answer, text] = [];
   for (const started = Date.now(); ; await new Promise((resolve) => setTimeout(resolve, 200))) {
-    answer = await fetch(`http://${node}${path}`, { method, headers: { 'content-type': 'application/json' }, body: body === undefined ? undefined : JSON.stringify(body) });
+    answer = await fetch(`http://${node}${path}`, { method, headers: { 'content-type': 'application/json', 'user-agent': 'judge/1.0' }, body: body === undefined ? undefined : JSON.stringify(body) });
     text = await answer.text();
     if (answer.status !== 503 || !again.test(text) || Date.now() - started > 60_000) break;
   }

@@ -211,6 +211,8 @@ export async function scenarios(kit) {
     assert.equal(read.length, 5);
     await commit(first, 4);
     await open('groups/keepers');
+    assert.match(await page.getByRole('region', { name: 'Members' }).locator('tbody tr').innerText(), /127\.0\.0\.1\s+judge\/1\.0\s+stream\/0$/);
+    await shoot('members');
     await button('Reset offsets').click();
     await see('It is paused while it moves. Its 1 member goes on from there.');
     await page.getByLabel('Go on at').selectOption('shift');

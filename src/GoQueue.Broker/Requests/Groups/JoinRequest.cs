@@ -15,6 +15,9 @@ public sealed record JoinRequest(string Group, IReadOnlyList<string> Topics, Gro
     /// </summary>
     public string? JoinId { get; init; }
 
+    /// <summary>Name and version of the client, such as <c>librdkafka/2.8.0</c>; shown to operators. Empty when it does not say.</summary>
+    public string Client { get; init; } = string.Empty;
+
     /// <summary>Of a new group.</summary>
     public Assignor Assignor { get; init; } = Assignor.Sticky;
 

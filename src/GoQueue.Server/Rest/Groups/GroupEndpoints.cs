@@ -27,6 +27,7 @@ internal sealed class GroupEndpoints(RestContext rest, BrokerPorts broker, Group
             body.InstanceId,
             GroupMapping.HostOf(context))
         {
+            Client = context.Request.Headers.UserAgent.ToString(),
             JoinId = body.JoinId,
             Assignor = EnumText.Read<Assignor>("assignor", body.Assignor, wrong) ?? Assignor.Sticky,
             Order = EnumText.Read<GroupOrder>("order", body.Order, wrong),
