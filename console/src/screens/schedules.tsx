@@ -23,9 +23,12 @@ interface Schedule {
   timeZone?: string;
   everyMs?: number;
   nextRun: number | null;
+  producer: string | null;
 }
 
-type Delayed = Message & { deliverAt: number };
+type Delayed = Message & { deliverAt: number; producer: string | null };
+
+const producer = { name: 'Producer', cell: (one: { producer: string | null }) => (one.producer ? <Said text={one.producer} /> : 'not known'), isExtra: true };
 
 export function SchedulesScreen({ route, session }: { route: Route; session: Session }) {
   return route.path[1] ? <Waiting topic={route.path[1]} session={session} key={route.path[1]} /> : <Overview session={session} />;
@@ -69,6 +72,7 @@ function Overview({ session }: { session: Session }) {
                   { name: 'Rule', cell: (schedule) => <code>{schedule.cron ?? `every ${duration(schedule.everyMs ?? 0)}`}</code> },
                   { name: 'Zone', cell: (schedule) => schedule.timeZone ?? '–', isExtra: true },
                   { name: 'Next', cell: (schedule) => (schedule.nextRun ? <Time at={schedule.nextRun} /> : 'never') },
+                  producer,
                   ...(session.console === 'write' ? [{ name: 'Action', cell: (schedule: Schedule) => <button type="button" onClick={() => end(schedule)}>End</button> }] : []),
                 ]}
               />
@@ -103,6 +107,7 @@ function Waiting({ topic, session }: { topic: string; session: Session }) {
               columns={[
                 { name: 'Due', cell: (message) => <a href={link(['find'], { what: `${topic}/${message.partition}/${message.offset}` })}><Time at={message.deliverAt} /></a> },
                 { name: 'Key', cell: (message) => <Said text={message.key} />, class: 'key' },
+                producer,
                 { name: 'Value', cell: (message) => <Said text={message.value?.slice(0, 200) ?? 'binary'} />, class: 'preview' },
                 ...(session.console === 'write' ? [{ name: 'Action', cell: (message: Delayed) => <button type="button" onClick={() => choose(message)}>Change</button> }] : []),
               ]}

@@ -26,7 +26,7 @@ internal sealed class DelayedRequests(IPartitionRoutes routes, TimeProvider time
 
     public async ValueTask<PublishReceipt> ScheduleAsync(TopicPartition partition, IReadOnlyList<DelayedMessage> messages, int knownPartitions = 0)
     {
-        using OperationReply reply = await routes.OperateAsync(partition, ScheduleOrder.Write(messages, knownPartitions).In(transaction), CancellationToken.None);
+        using OperationReply reply = await routes.OperateAsync(partition, ScheduleOrder.Write(messages, knownPartitions, ProducerHeader.Encode(author.Name)).In(transaction), CancellationToken.None);
         return reply.Error.Code != ErrorCode.None ? PublishReceipt.Refused(reply.Error.Code, reply.Error.Detail)
             : ScheduleOrder.ReadReply(reply.Body.Span) ?? PublishReceipt.Refused(ErrorCode.Internal, $"the leader of {partition} answered something else than a receipt");
     }
@@ -143,8 +143,14 @@ internal sealed class DelayedRequests(IPartitionRoutes routes, TimeProvider time
         }
 
         return ScheduleQuestion.ReadReply(reply.Body.Span) is (IReadOnlyList<ScheduledMessage> messages, long count) && ((question.Id.IsNone && question.Key.Length == 0) || messages.Count == 1)
-            ? new WaitingMessages([.. messages.Select(message => new WaitingMessage(partition.Partition, message.Id, message.DueAt, message.Batch))], count)
+            ? new WaitingMessages([.. messages.Select(message => Shown(partition.Partition, message))], count)
             : new Error(ErrorCode.Internal, $"the leader of {partition} answered something else than scheduled messages");
+    }
+
+    private static WaitingMessage Shown(PartitionIndex partition, in ScheduledMessage message)
+    {
+        (ReadOnlyMemory<byte> batch, string? producer) = ProducerHeader.Split(message.Batch);
+        return new WaitingMessage(partition, message.Id, message.DueAt, batch) { Producer = producer };
     }
 
     private async ValueTask<Error> ChangeAsync(TopicPartition partition, ScheduleChange change, CancellationToken cancellationToken)

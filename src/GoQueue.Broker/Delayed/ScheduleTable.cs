@@ -36,7 +36,7 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
         ReadOnlySpan<byte> body = operation.Body.Span;
         return operation.Kind switch
         {
-            OperationKind.ScheduleMessages when ScheduleOrder.Read(body, out int knownPartitions) is { } messages => ScheduleAsync(partition, messages, knownPartitions, transaction),
+            OperationKind.ScheduleMessages when ScheduleOrder.Read(body, out int knownPartitions, out byte[] producer) is { } messages => ScheduleAsync(partition, messages, knownPartitions, producer, transaction),
             OperationKind.ListScheduled when ScheduleQuestion.Read(body) is { } question => ListAsync(partition, question),
             OperationKind.ChangeScheduled when ScheduleChange.Read(body) is { } change => ChangeAsync(partition, change, transaction),
             OperationKind.CreateSchedule when RecurringOrder.Read(body) is { } order => recurring.CreateAsync(partition, order),
@@ -56,7 +56,7 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
         }
     }
 
-    private async ValueTask<OperationReply> ScheduleAsync(PartitionLoop partition, IReadOnlyList<DelayedMessage> messages, int knownPartitions, ProducerIdentity? transaction)
+    private async ValueTask<OperationReply> ScheduleAsync(PartitionLoop partition, IReadOnlyList<DelayedMessage> messages, int knownPartitions, byte[] producer, ProducerIdentity? transaction)
     {
         if (full.RefuseDelayed(partition.Partition.Topic) is { } exceeded)
         {
@@ -74,6 +74,7 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
             passed[i] = passed[i] with { Batch = batch };
         }
 
+        ProducerHeader.AddTo(passed, producer);
         messages = passed;
 
         LeaderEpoch leadership = partition.LeadingEpoch;

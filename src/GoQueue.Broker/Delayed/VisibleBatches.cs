@@ -30,8 +30,9 @@ internal static class VisibleBatches
             PriorityLane its = reader.Header.Lane;
             (message.RunAt ?? message.DueAt).Value.TryFormat(digits, out int length, default, CultureInfo.InvariantCulture);
             ReadOnlySpan<byte> dueAt = digits[..length];
-            foreach (Record record in reader)
+            foreach (Record waiting in reader)
             {
+                Record record = waiting.WithoutLastHeader(DelayHeaders.Producer, out _);
                 if (builder.Count > 0 && its == lane && builder.TryAppendCopy(now, record, DeliverAt, dueAt, MaxBatchBytes))
                 {
                     continue;

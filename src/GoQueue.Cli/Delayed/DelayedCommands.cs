@@ -60,14 +60,15 @@ internal static class DelayedCommands
                 string name = session.Get(topic);
                 IReadOnlyList<WaitingMessage> messages = await client.Delayed.ListAsync(name, (int)(session.Get(max) ?? 20), session.Cancel);
                 long count = await client.Delayed.CountAsync(name, session.Cancel);
-                ResultTable table = new ResultTable("DELIVER-AT", "PARTITION", "OFFSET", "KEY", "VALUE").AlignRight("PARTITION", "OFFSET");
+                ResultTable table = new ResultTable("DELIVER-AT", "PARTITION", "OFFSET", "PRODUCER", "KEY", "VALUE").AlignRight("PARTITION", "OFFSET");
                 JsonArray list = [];
                 foreach (WaitingMessage message in messages)
                 {
                     string deliverAt = InstantText.Format(message.DeliverAt.ToUnixTimeMilliseconds());
-                    table.Add(deliverAt, Text(message.Partition), Text(message.Offset), Short(message.KeyText), Short(message.ValueText));
+                    table.Add(deliverAt, Text(message.Partition), Text(message.Offset), Short(message.Producer), Short(message.KeyText), Short(message.ValueText));
                     JsonObject document = MessageJson.Of(PrintedMessage.Of(message));
                     document["deliverAt"] = deliverAt;
+                    document["producer"] = message.Producer;
                     list.Add((JsonNode)document);
                 }
 

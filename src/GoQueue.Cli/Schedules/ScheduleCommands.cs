@@ -151,10 +151,10 @@ internal static class ScheduleCommands
 
     private static void Write(Session session, IEnumerable<ScheduleDescription> schedules, JsonNode document)
     {
-        ResultTable table = new ResultTable("TOPIC", "NAME", "RULE", "NEXT", "PARTITION").AlignRight("PARTITION");
+        ResultTable table = new ResultTable("TOPIC", "NAME", "RULE", "NEXT", "PARTITION", "PRODUCER").AlignRight("PARTITION");
         foreach (ScheduleDescription schedule in schedules)
         {
-            table.Add(schedule.Topic, schedule.Name, Rule(schedule.Rule), Text(schedule.NextRun), schedule.Partition.ToString(CultureInfo.InvariantCulture));
+            table.Add(schedule.Topic, schedule.Name, Rule(schedule.Rule), Text(schedule.NextRun), schedule.Partition.ToString(CultureInfo.InvariantCulture), schedule.Producer ?? "-");
         }
 
         session.Results.Write(new CommandResult(document, table));
@@ -162,7 +162,7 @@ internal static class ScheduleCommands
 
     private static JsonNode Document(ScheduleDescription schedule)
     {
-        JsonObject document = new() { ["topic"] = schedule.Topic, ["name"] = schedule.Name, ["partition"] = schedule.Partition };
+        JsonObject document = new() { ["topic"] = schedule.Topic, ["name"] = schedule.Name, ["partition"] = schedule.Partition, ["producer"] = schedule.Producer };
         if (schedule.Rule.Every is { } every)
         {
             document["every"] = DurationText.Format(every);

@@ -15,6 +15,7 @@ public sealed class WaitingMessage
         Offset = content.Offset;
         DeliverAt = DateTimeOffset.FromUnixTimeMilliseconds(message.DeliverAtMs);
         ScheduleKey = message.ScheduleKey.Length > 0 ? message.ScheduleKey : null;
+        Producer = message.Producer.Length > 0 ? message.Producer : null;
         PublishedAt = DateTimeOffset.FromUnixTimeMilliseconds(content.TimestampMs);
         Priority = (Core.Records.PriorityLane)content.Priority;
         Key = content.HasKey ? content.Key.ToByteArray() : null;
@@ -36,6 +37,9 @@ public sealed class WaitingMessage
 
     /// <summary>The name that its publisher gave it; null when it has none.</summary>
     public string? ScheduleKey { get; }
+
+    /// <summary>Who published it, or made its schedule: a user, or an address where nobody is asked who they are. Null when that is not known.</summary>
+    public string? Producer { get; }
 
     /// <summary>When it was published.</summary>
     public DateTimeOffset PublishedAt { get; }

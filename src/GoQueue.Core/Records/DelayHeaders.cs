@@ -16,6 +16,9 @@ public static class DelayHeaders
 
     private const int MaxScheduleKeyBytes = 249;
 
+    /// <summary>Who published the message: its last header while it waits. No client sees it.</summary>
+    public static ReadOnlySpan<byte> Producer => "goqueue-producer"u8;
+
     /// <summary>What is wrong with a schedule key in UTF-8, or null.</summary>
     public static string? WhyNotScheduleKey(ReadOnlySpan<byte> key) =>
         key.IsEmpty || key.Length > MaxScheduleKeyBytes ? $"a schedule key has 1 to {MaxScheduleKeyBytes} bytes, this one has {key.Length}"

@@ -43,6 +43,25 @@ public readonly ref struct Record
         return new Record(Raw, without, Offset, Timestamp);
     }
 
+    /// <summary>The record as if it had been written without its last header, when that has this key; else as it is. For <see cref="RecordBatchBuilder.TryAppendCopy"/> and for reading.</summary>
+    /// <param name="key">UTF-8.</param>
+    /// <param name="value">Of that header; empty when there is none.</param>
+    public Record WithoutLastHeader(scoped ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value)
+    {
+        RecordHeaders.Enumerator headers = Headers.GetEnumerator();
+        int lastBytes = 0;
+        for (int left = headers.BytesLeft; headers.MoveNext(); left = headers.BytesLeft)
+        {
+            lastBytes = left;
+        }
+
+        bool isThere = lastBytes > 0 && headers.Current.Key.SequenceEqual(key);
+        value = isThere ? headers.Current.Value : default;
+        RecordFrame without = frame;
+        without.HeaderCount -= isThere ? 1 : 0;
+        return new Record(isThere ? Raw[..^lastBytes] : Raw, without, Offset, Timestamp);
+    }
+
     /// <summary>The key as it is encoded, the same in every batch.</summary>
     internal ReadOnlySpan<byte> EncodedKey => Raw[frame.ContentStart..EndOfKey];
 

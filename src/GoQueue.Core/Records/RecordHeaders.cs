@@ -62,6 +62,9 @@ public readonly ref struct RecordHeaders
 
         public RecordHeaderView Current { get; private set; }
 
+        /// <summary>Of the headers that are still to come.</summary>
+        internal readonly int BytesLeft => rest.Length;
+
         public bool MoveNext()
         {
             if (left == 0)

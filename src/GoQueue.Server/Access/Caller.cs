@@ -31,6 +31,9 @@ internal sealed record Caller
     /// <summary>What the client calls itself; empty when it does not say.</summary>
     public string ClientId { get; init; } = string.Empty;
 
+    /// <summary>What others are told of who did something: its user, or its address while nobody is asked. Null when it has neither.</summary>
+    public string? Author => User.Length > 0 ? User : Address?.ToString();
+
     /// <summary>For the quotas of what it makes.</summary>
     public Creator Creator => Creator.Of(User, ClientId.Length > 0 ? Names.Enter(ClientId) : string.Empty);
 

@@ -16,6 +16,17 @@ public sealed class DelayedTests(RunningBroker broker) : IClassFixture<RunningBr
     }
 
     [Fact]
+    public async Task Lists_name_the_producer_by_its_address_while_nobody_is_asked()
+    {
+        string topic = await broker.CreateTopicAsync("--partitions", "1");
+        await broker.RunAsync("produce", topic, "-m", "later", "--delay", "1h");
+        await broker.RunAsync("schedule", "create", topic, "daily", "--every", "1d", "-m", "x");
+
+        Assert.Equal("127.0.0.1", JsonDocument.Parse((await broker.RunAsync("delayed", "list", topic, "-o", "json")).Output).RootElement.GetProperty("messages")[0].GetProperty("producer").GetString());
+        Assert.Equal("127.0.0.1", JsonDocument.Parse((await broker.RunAsync("schedule", "list", topic, "-o", "json")).Output).RootElement.GetProperty("schedules")[0].GetProperty("producer").GetString());
+    }
+
+    [Fact]
     public async Task A_time_without_a_zone_is_refused_and_a_leap_second_is_the_one_behind_it()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");

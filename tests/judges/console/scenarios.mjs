@@ -279,7 +279,12 @@ export async function scenarios(kit) {
     await topic('timed');
     const { partition, offset } = await publish('timed', { value: 'later', delay: '1h' });
     const other = await publish('timed', { value: 'kept', delay: '2h' });
-    await open('schedules/timed');
+    await rest('POST', '/v1/schedules', { topic: 'plain', name: 'yearly', every: '365d', message: { value: 'report' } });
+    await open('schedules');
+    await page.getByRole('region', { name: 'Recurring schedules' }).getByRole('cell', { name: '127.0.0.1' }).waitFor(); // who made it
+    await visit('schedules/timed');
+    await page.getByRole('row', { name: /127\.0\.0\.1 later/ }).waitFor();
+    await shoot('delayed');
     await button('Change').first().click();
     await button('Cancel the message').click();
     await see(/due 20/);

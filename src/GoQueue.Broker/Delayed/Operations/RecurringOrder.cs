@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text;
 using GoQueue.Broker.Requests;
 using GoQueue.Broker.Requests.Delayed;
 using GoQueue.Core;
@@ -10,6 +11,9 @@ namespace GoQueue.Broker.Delayed.Operations;
 /// <summary>A recurring schedule that is to be made.</summary>
 internal sealed record RecurringOrder(string Name, ScheduleRule Rule, ReadOnlyMemory<byte> Batch)
 {
+    /// <summary>Who makes it, in UTF-8; empty when nobody says.</summary>
+    public ReadOnlyMemory<byte> Producer { get; init; }
+
     /// <summary>Repeating it is answered like the first time.</summary>
     public PartitionOperation ToOperation()
     {
@@ -17,13 +21,17 @@ internal sealed record RecurringOrder(string Name, ScheduleRule Rule, ReadOnlyMe
         to.WriteName(Name);
         to.WriteBlob(ScheduleRules.Write(Rule));
         to.WriteBlob(Batch.Span);
+        to.WriteBlob(Producer.Span);
         return new PartitionOperation(OperationKind.CreateSchedule, to.WrittenMemory) { IsRepeatable = true };
     }
 
     public static RecurringOrder? Read(ReadOnlySpan<byte> body)
     {
         FieldReader from = new(body);
-        RecurringOrder order = new(from.ReadName(Metadata.Topics.ScheduleName.MaxLength), ScheduleRules.Read(from.ReadBlob(int.MaxValue)), from.ReadBlob(int.MaxValue).ToArray());
+        RecurringOrder order = new(from.ReadName(Metadata.Topics.ScheduleName.MaxLength), ScheduleRules.Read(from.ReadBlob(int.MaxValue)), from.ReadBlob(int.MaxValue).ToArray())
+        {
+            Producer = from.ReadBlob(ProducerHeader.MaxBytes).ToArray(),
+        };
         return from.IsAtEnd ? order : null;
     }
 }
@@ -32,7 +40,7 @@ internal sealed record RecurringOrder(string Name, ScheduleRule Rule, ReadOnlyMe
 /// <param name="Name">Empty: all.</param>
 internal readonly record struct RecurringQuestion(string Name)
 {
-    private const int Head = 2 + 4 + 8 + 4;
+    private const int Head = 2 + 4 + 8 + 4 + 4;
 
     public PartitionOperation ToOperation(OperationKind kind)
     {
@@ -55,10 +63,12 @@ internal readonly record struct RecurringQuestion(string Name)
         to.WriteInt32(schedules.Count);
         foreach (RecurringSchedule schedule in schedules)
         {
+            (ReadOnlyMemory<byte> batch, string? producer) = ProducerHeader.Split(schedule.Batch);
             to.WriteName(schedule.Name);
             to.WriteBlob(schedule.Rule.Span);
             to.WriteInt64(schedule.DueAt.Value);
-            to.WriteBlob(hasMessages ? schedule.Batch.Span : default);
+            to.WriteBlob(hasMessages ? batch.Span : default);
+            to.WriteBlob(ProducerHeader.Encode(producer));
         }
 
         return OperationReply.Of(to.WrittenMemory);
@@ -71,7 +81,10 @@ internal readonly record struct RecurringQuestion(string Name)
         for (int i = 0; i < schedules.Length; i++)
         {
             schedules[i] = new ScheduleDescription(
-                from.ReadName(Metadata.Topics.ScheduleName.MaxLength), partition, ScheduleRules.Read(from.ReadBlob(int.MaxValue)), new UnixMillis(from.ReadNumber()), from.ReadBlob(int.MaxValue).ToArray());
+                from.ReadName(Metadata.Topics.ScheduleName.MaxLength), partition, ScheduleRules.Read(from.ReadBlob(int.MaxValue)), new UnixMillis(from.ReadNumber()), from.ReadBlob(int.MaxValue).ToArray())
+            {
+                Producer = from.ReadBlob(ProducerHeader.MaxBytes) is { IsEmpty: false } producer ? Encoding.UTF8.GetString(producer) : null,
+            };
         }
 
         return from.IsAtEnd ? schedules : null;

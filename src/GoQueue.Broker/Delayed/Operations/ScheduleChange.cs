@@ -11,9 +11,6 @@ namespace GoQueue.Broker.Delayed.Operations;
 /// <param name="DeliverAt">Its new time; none: it is cancelled.</param>
 internal readonly record struct ScheduleChange(Offset Id, UnixMillis DeliverAt)
 {
-    /// <summary>Of a name, which a token may make any length; what is longer is cut.</summary>
-    private const int MaxLetters = 200;
-
     /// <summary>Who wants it, for the history of the message.</summary>
     public ChangeAuthor By { get; init; }
 
@@ -22,7 +19,7 @@ internal readonly record struct ScheduleChange(Offset Id, UnixMillis DeliverAt)
         ArrayBufferWriter<byte> to = new(32);
         to.WriteInt64(Id.Value);
         to.WriteInt64(DeliverAt.Value);
-        to.WriteBlob(Encoding.UTF8.GetBytes(By.Name is { Length: > MaxLetters } name ? name[..MaxLetters] : By.Name ?? string.Empty));
+        to.WriteBlob(ProducerHeader.Encode(By.Name));
         to.WriteBoolean(By.IsAlwaysRecorded);
         return new PartitionOperation(OperationKind.ChangeScheduled, to.WrittenMemory) { IsRepeatable = true };
     }
@@ -30,7 +27,7 @@ internal readonly record struct ScheduleChange(Offset Id, UnixMillis DeliverAt)
     public static ScheduleChange? Read(ReadOnlySpan<byte> body)
     {
         FieldReader from = new(body);
-        ScheduleChange change = new(new Offset(from.ReadNumber()), new UnixMillis(from.ReadInt64())) { By = new ChangeAuthor(Encoding.UTF8.GetString(from.ReadBlob(MaxLetters * 4)), from.ReadBoolean()) };
+        ScheduleChange change = new(new Offset(from.ReadNumber()), new UnixMillis(from.ReadInt64())) { By = new ChangeAuthor(Encoding.UTF8.GetString(from.ReadBlob(ProducerHeader.MaxBytes)), from.ReadBoolean()) };
         return from.IsAtEnd && change.DeliverAt >= UnixMillis.None ? change : null;
     }
 }

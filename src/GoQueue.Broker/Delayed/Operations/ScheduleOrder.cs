@@ -15,7 +15,8 @@ internal static class ScheduleOrder
     private const int Misplaced = -1; // in the place of the replicas
 
     /// <param name="knownPartitions">Of the topic when the keys of the messages were in the partition; 0: the messages are for this one, whoever has their keys.</param>
-    public static PartitionOperation Write(IReadOnlyList<DelayedMessage> messages, int knownPartitions = 0)
+    /// <param name="producer">Who publishes them, in UTF-8; empty when nobody says.</param>
+    public static PartitionOperation Write(IReadOnlyList<DelayedMessage> messages, int knownPartitions = 0, ReadOnlySpan<byte> producer = default)
     {
         ArrayBufferWriter<byte> to = new();
         to.WriteInt32(messages.Count);
@@ -27,15 +28,20 @@ internal static class ScheduleOrder
             to.WriteInt64(message.Id.Low);
         }
 
-        if (knownPartitions > 0)
+        if (knownPartitions > 0 || !producer.IsEmpty)
         {
             to.WriteInt32(knownPartitions);
+        }
+
+        if (!producer.IsEmpty)
+        {
+            to.WriteBlob(producer);
         }
 
         return new PartitionOperation(OperationKind.ScheduleMessages, to.WrittenMemory);
     }
 
-    public static IReadOnlyList<DelayedMessage>? Read(ReadOnlySpan<byte> body, out int knownPartitions)
+    public static IReadOnlyList<DelayedMessage>? Read(ReadOnlySpan<byte> body, out int knownPartitions, out byte[] producer)
     {
         FieldReader from = new(body);
         DelayedMessage[] messages = new DelayedMessage[from.ReadCount(MessageHead, int.MaxValue)];
@@ -44,9 +50,12 @@ internal static class ScheduleOrder
             messages[i] = new DelayedMessage(new UnixMillis(from.ReadNumber()), from.ReadBlob(int.MaxValue).ToArray()) { Id = new IdHash(from.ReadUInt32(), from.ReadInt64()) };
         }
 
-        bool isForKeys = !from.IsAtEnd;
-        knownPartitions = isForKeys ? from.ReadInt32() : 0;
-        return from.IsAtEnd && messages.Length > 0 && (knownPartitions > 0) == isForKeys ? messages : null;
+        bool hasMore = !from.IsAtEnd;
+        knownPartitions = hasMore ? from.ReadInt32() : 0;
+        bool hasProducer = !from.IsAtEnd;
+        producer = hasProducer ? from.ReadBlob(ProducerHeader.MaxBytes).ToArray() : [];
+        bool isNeeded = hasProducer ? knownPartitions >= 0 && producer.Length > 0 : (knownPartitions > 0) == hasMore; // what is left out when it says nothing
+        return from.IsAtEnd && messages.Length > 0 && isNeeded ? messages : null;
     }
 
     /// <param name="receipt">Stored, or refused because the keys are elsewhere.</param>

@@ -98,7 +98,7 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DueRounds ro
         byte[] rule = ScheduleRules.Write(order.Rule);
         if (Array.Find(known, schedule => schedule.Name == order.Name) is { } same)
         {
-            return await CommittedAsync(partition, leadership, same.Rule.Span.SequenceEqual(rule) && IsSameMessage(same.Batch.Span, order.Batch.Span) ? RecurringQuestion.Reply([same], hasMessages: true) : OperationReply.Refused(Exists(order.Name)));
+            return await CommittedAsync(partition, leadership, same.Rule.Span.SequenceEqual(rule) && IsSameMessage(ProducerHeader.Split(same.Batch).Batch.Span, order.Batch.Span) ? RecurringQuestion.Reply([same], hasMessages: true) : OperationReply.Refused(Exists(order.Name)));
         }
 
         if (known.Length >= SchedulePart.MaxRecurring)
@@ -107,9 +107,10 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DueRounds ro
         }
 
         UnixMillis first = Recurrence.Of(order.Rule, out _).Next(now)!.Value;
-        PublishReceipt receipt = await partition.AppendStateAsync(ScheduleRecords.Created(order.Name, rule, first, order.Batch.Span, now), leadership);
+        ReadOnlyMemory<byte> batch = ProducerHeader.AddTo(order.Batch, order.Producer.Span);
+        PublishReceipt receipt = await partition.AppendStateAsync(ScheduleRecords.Created(order.Name, rule, first, batch.Span, now), leadership);
         rounds.Expect(partition, first); // also when nobody knows whether it is stored: it may be
-        RecurringSchedule made = new(receipt.BaseOffset, order.Name, rule, order.Batch, first, default, default);
+        RecurringSchedule made = new(receipt.BaseOffset, order.Name, rule, batch, first, default, default);
         return receipt.IsOk ? RecurringQuestion.Reply([made], hasMessages: true) : OperationReply.Refused(receipt.Error);
     }
 

@@ -12,8 +12,10 @@ using GoQueue.Partitions.Schedule;
 namespace GoQueue.Broker.Delayed.Recurring;
 
 /// <summary>Asks the leaders: a schedule is kept in the partition that its messages go to, so whoever knows only its name asks all partitions of the topic.</summary>
-internal sealed class ScheduleRequests(IPartitionRoutes routes, TimeProvider time) : IScheduleRequests
+internal sealed class ScheduleRequests(IPartitionRoutes routes, TimeProvider time, string? producer = null) : IScheduleRequests
 {
+    public IScheduleRequests By(string? producer) => new ScheduleRequests(routes, time, producer);
+
     public async ValueTask<Result<ScheduleDescription>> CreateAsync(
         TopicImage topic, string name, ScheduleRule rule, PartitionIndex? partition, ReadOnlyMemory<byte> batch, CancellationToken cancellationToken)
     {
@@ -39,7 +41,7 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, TimeProvider tim
                 : new Error(ErrorCode.TooManySchedules, $"topic {topic.Name} has {all.Length} schedules, and {SchedulePart.MaxRecurring} are allowed; delete some, or publish single messages with deliverAt");
         }
 
-        using OperationReply reply = await routes.OperateAsync(new TopicPartition(topic.Id, home), new RecurringOrder(name, meant, Named(batch.Span, name)).ToOperation(), cancellationToken);
+        using OperationReply reply = await routes.OperateAsync(new TopicPartition(topic.Id, home), new RecurringOrder(name, meant, Named(batch.Span, name)) { Producer = ProducerHeader.Encode(producer) }.ToOperation(), cancellationToken);
         return Read(reply, home).TryGet(out ScheduleDescription[]? made, out Error why) && made.Length == 1 ? made[0] : why;
     }
 

@@ -12,7 +12,7 @@ public interface IDelayedRequests
     /// <summary>The same, but what it schedules, cancels and moves takes effect when the transaction is committed.</summary>
     IDelayedRequests In(ProducerIdentity transaction);
 
-    /// <summary>The same, but the history of what it cancels and moves says who did it.</summary>
+    /// <summary>The same, but what it schedules names its producer, and the history of what it cancels and moves says who did it.</summary>
     IDelayedRequests By(ChangeAuthor author);
 
     /// <summary>

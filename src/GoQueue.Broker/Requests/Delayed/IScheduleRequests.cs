@@ -6,6 +6,9 @@ namespace GoQueue.Broker.Requests.Delayed;
 /// <summary>Recurring schedules: each belongs to a topic and publishes its message there again and again, wherever the partition is led.</summary>
 public interface IScheduleRequests
 {
+    /// <summary>The same, but the schedules that it makes name their producer: a user, or an address.</summary>
+    IScheduleRequests By(string? producer);
+
     /// <summary>
     /// Makes a schedule. Doing it again with the same rule and message is answered like the first time. Codes: InvalidArgument, ScheduleAlreadyExists, TooManySchedules, MessageTooLarge, those of a publish.
     /// </summary>

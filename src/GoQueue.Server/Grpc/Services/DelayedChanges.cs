@@ -28,7 +28,10 @@ internal static class DelayedChanges
 
     /// <summary>What is done as a plan has shown it is done by people, one message at a time: it is always recorded who did.</summary>
     public static IDelayedRequests By(this IDelayedRequests delayed, Caller caller, V1.IPlannedRequest choice) =>
-        delayed.By(new ChangeAuthor(caller.User.Length > 0 ? caller.User : caller.Address?.ToString(), choice.Plan.Length > 0));
+        delayed.By(new ChangeAuthor(caller.Author, choice.Plan.Length > 0));
+
+    /// <summary>For publishing: the messages name the caller as their producer while they wait.</summary>
+    public static IDelayedRequests By(this IDelayedRequests delayed, Caller caller) => delayed.By(new ChangeAuthor(caller.Author, IsAlwaysRecorded: false));
 
     private static async ValueTask<Result<IReadOnlyList<PlannedChange>>> LookAsync(TopicImage topic, Func<ValueTask<Result<WaitingMessage>>> find, string? then) => (await find()).TryGet(out WaitingMessage message, out Error gone)
         ? DueAt(message.DeliverAt) == then ? (PlannedChange[])[]

@@ -73,7 +73,7 @@ internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, G
             together[call].Add(i);
         }
 
-        IDelayedRequests delayed = await InAsync(request.Transaction, context);
+        IDelayedRequests delayed = (await InAsync(request.Transaction, context)).By(context.GetHttpContext().Caller());
         V1.PublishResult[] results = new V1.PublishResult[messages.Length];
         foreach (((int partition, _), List<int> places) in together)
         {
@@ -192,7 +192,7 @@ internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, G
         V1.Message message = MessageConversion.ToWire(waiting.Batch.Span);
         message.Partition = waiting.Partition.Value;
         message.Offset = waiting.Offset.Value;
-        return new V1.DelayedMessage { Message = message, DeliverAtMs = waiting.DeliverAt.Value, ScheduleKey = Encoding.UTF8.GetString(DelayHeaders.ScheduleKeyOf(waiting.Batch.Span)) };
+        return new V1.DelayedMessage { Message = message, DeliverAtMs = waiting.DeliverAt.Value, ScheduleKey = Encoding.UTF8.GetString(DelayHeaders.ScheduleKeyOf(waiting.Batch.Span)), Producer = waiting.Producer ?? string.Empty };
     }
 
     private TopicPartition PartitionOf(string topic, int partition) => PartitionLookup.Find(broker, topic, partition).OrRefuse().Partition;

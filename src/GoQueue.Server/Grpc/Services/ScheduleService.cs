@@ -21,7 +21,7 @@ internal sealed class ScheduleService(BrokerPorts broker, TimeProvider time) : V
         TopicImage topic = broker.Describe(request.Topic).OrRefuse();
         PartitionIndex? partition = request.HasPartition ? PartitionLookup.Find(broker, request.Topic, request.Partition).OrRefuse().Partition.Partition : null;
         byte[] message = MessageConversion.Encode(request.Message ?? new V1.Message(), topic, UnixMillis.From(time));
-        ScheduleDescription schedule = (await broker.Schedules.CreateAsync(topic, request.Name, RuleOf(request.Rule), partition, message, context.CancellationToken)).OrRefuse();
+        ScheduleDescription schedule = (await broker.Schedules.By(context.GetHttpContext().Caller().Author).CreateAsync(topic, request.Name, RuleOf(request.Rule), partition, message, context.CancellationToken)).OrRefuse();
         return new V1.SchedulesCreateResponse { Schedule = ToWire(topic, schedule) };
     }
 
@@ -70,6 +70,7 @@ internal sealed class ScheduleService(BrokerPorts broker, TimeProvider time) : V
             Partition = schedule.Partition.Value,
             Rule = new V1.ScheduleRule { EveryMs = rule.EveryMillis, Cron = rule.Cron, TimeZone = rule.TimeZone, StartAtMs = Math.Max(0, rule.StartAt.Value) },
             NextRunMs = schedule.NextRun.Value,
+            Producer = schedule.Producer ?? string.Empty,
             Message = schedule.Batch.IsEmpty ? null : MessageConversion.ToWire(schedule.Batch.Span),
         };
     }

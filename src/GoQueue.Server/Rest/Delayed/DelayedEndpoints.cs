@@ -152,6 +152,7 @@ internal sealed class DelayedEndpoints(RestContext rest, BrokerPorts broker)
             json.WriteStartObject();
             new MessageFields(json).Write(message.Partition.Value, record, reader.Header.Lane);
             DeliveryTimes.Write(json, message.DeliverAt);
+            json.WriteString("producer"u8, message.Producer);
             json.WriteEndObject();
         }
     }

@@ -9,7 +9,7 @@ internal static class DelayedDocs
     private const string Delayed = "Delayed messages";
 
     private const string WaitingExample = """
-        {"partition":2,"offset":41,"timestamp":1767225600000,"key":"customer-17","value":"remind","headers":{},"priority":"normal","deliverAt":1767312000000}
+        {"partition":2,"offset":41,"timestamp":1767225600000,"key":"customer-17","value":"remind","headers":{},"priority":"normal","deliverAt":1767312000000,"producer":"ann"}
         """;
 
     public static readonly EndpointDoc List = new(
@@ -74,4 +74,7 @@ internal sealed record DelayedMessageAnswer : MessageAnswer
 {
     [Description("Milliseconds since 1970.")]
     public required long DeliverAt { get; init; }
+
+    [Description("Who published it, or made its schedule: a user, or an address while nobody is asked who they are. Null when that is not known.")]
+    public string? Producer { get; init; }
 }

@@ -10,7 +10,7 @@ internal static class ScheduleDocs
     private const string Schedules = "Schedules";
 
     private const string ScheduleExample = """
-        {"topic":"reports","name":"daily","partition":0,"cron":"0 9 * * MON-FRI","timeZone":"Europe/Berlin","nextRun":1767340800000,"message":{"key":null,"value":"make the report","headers":{},"priority":"normal"}}
+        {"topic":"reports","name":"daily","partition":0,"cron":"0 9 * * MON-FRI","timeZone":"Europe/Berlin","nextRun":1767340800000,"producer":"ann","message":{"key":null,"value":"make the report","headers":{},"priority":"normal"}}
         """;
 
     private static readonly Parameter Count = new("count", "integer", $"How many, 1 to {ScheduleEndpoints.MaxRuns}. Default {ScheduleEndpoints.DefaultRuns}.", "10");
@@ -85,6 +85,9 @@ internal sealed record ScheduleAnswer
 
     [Description("When the next message is due, milliseconds since 1970.")]
     public required long NextRun { get; init; }
+
+    [Description("Who made it: a user, or an address while nobody is asked who they are. Null when that is not known.")]
+    public string? Producer { get; init; }
 
     [Description("Absent in lists.")]
     public ScheduledContent? Message { get; init; }

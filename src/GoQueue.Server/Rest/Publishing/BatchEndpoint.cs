@@ -6,6 +6,7 @@ using GoQueue.Core.Records;
 using GoQueue.Metadata.Topics;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Server.Access;
+using GoQueue.Server.Grpc.Services;
 using GoQueue.Server.Hosting;
 using Microsoft.Extensions.ObjectPool;
 
@@ -40,7 +41,7 @@ internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, Keyles
             }
         }
 
-        PublishReceipt[] receipts = await PublishAsync(assembly, topic, publish);
+        PublishReceipt[] receipts = await PublishAsync(context, assembly, topic, publish);
         if (Array.TrueForAll(receipts, receipt => !receipt.IsOk))
         {
             await Problem.WritePublishAsync(context, receipts[0].Error, publish.Producer is not null);
@@ -67,7 +68,7 @@ internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, Keyles
         }
     }
 
-    private async Task<PublishReceipt[]> PublishAsync(BatchAssembly assembly, TopicImage topic, PublishQuery publish)
+    private async Task<PublishReceipt[]> PublishAsync(HttpContext context, BatchAssembly assembly, TopicImage topic, PublishQuery publish)
     {
         // Several partitions flush side by side; one partition stores its batches in this order.
         Task<PublishReceipt>[] publishing = new Task<PublishReceipt>[assembly.Batches.Count];
@@ -79,7 +80,7 @@ internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, Keyles
             TopicPartition partition = new(topic.Id, new PartitionIndex(assembly.Batches[i].Partition));
             if (assembly.Batches[i].Delayed is { } delayed)
             {
-                publishing[i] = ScheduleAsync(topic, partition, delayed, isByKey: assembly.Batches[i].KnownPartitions > 0);
+                publishing[i] = ScheduleAsync(broker.Delayed.By(context.Caller()), topic, partition, delayed, isByKey: assembly.Batches[i].KnownPartitions > 0);
                 continue;
             }
 
@@ -106,8 +107,8 @@ internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, Keyles
         return receipts;
     }
 
-    private async Task<PublishReceipt> ScheduleAsync(TopicImage topic, TopicPartition partition, IReadOnlyList<DelayedMessage> messages, bool isByKey) =>
-        isByKey ? await DelayedPlaces.ScheduleAsync(broker.Delayed, topic, partition.Partition, messages, rest.Now) : await broker.Delayed.ScheduleAsync(partition, messages);
+    private async Task<PublishReceipt> ScheduleAsync(IDelayedRequests requests, TopicImage topic, TopicPartition partition, IReadOnlyList<DelayedMessage> messages, bool isByKey) =>
+        isByKey ? await DelayedPlaces.ScheduleAsync(requests, topic, partition.Partition, messages, rest.Now) : await requests.ScheduleAsync(partition, messages);
 
     private static void Write(Utf8JsonWriter json, string topic, BatchAssembly assembly, PublishReceipt[] receipts, PublishQuery publish)
     {

@@ -5,6 +5,7 @@ using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Topics;
 using GoQueue.Server.Access;
+using GoQueue.Server.Grpc.Services;
 using GoQueue.Server.Hosting;
 using GoQueue.Server.Rest.Json;
 using Microsoft.Extensions.ObjectPool;
@@ -42,7 +43,7 @@ internal sealed class PublishEndpoint(RestContext rest, BrokerPorts broker, Keyl
 
         TopicPartition partition = new(topic.Id, new PartitionIndex(message.Partition));
         PublishReceipt receipt = message.DeliverAt is { } deliverAt
-            ? await ScheduleAsync(topic, message, deliverAt)
+            ? await ScheduleAsync(broker.Delayed.By(context.Caller()), topic, message, deliverAt)
             : await rest.PublishAsync(new PublishRequest(partition, message.Batch, publish.Acks) { KnownPartitions = message.KnownPartitions });
         if (!receipt.IsOk)
         {
@@ -65,12 +66,12 @@ internal sealed class PublishEndpoint(RestContext rest, BrokerPorts broker, Keyl
             json.WriteEndObject();
         });
 
-    private async ValueTask<PublishReceipt> ScheduleAsync(TopicImage topic, PreparedMessage message, UnixMillis deliverAt)
+    private async ValueTask<PublishReceipt> ScheduleAsync(IDelayedRequests requests, TopicImage topic, PreparedMessage message, UnixMillis deliverAt)
     {
         using SharedBuffer batch = message.Batch;
         DelayedMessage[] delayed = [new DelayedMessage(deliverAt, batch.Memory) { Id = message.DelayedId }];
         PartitionIndex partition = new(message.Partition);
-        return message.KnownPartitions == 0 ? await broker.Delayed.ScheduleAsync(new TopicPartition(topic.Id, partition), delayed) : await DelayedPlaces.ScheduleAsync(broker.Delayed, topic, partition, delayed, rest.Now);
+        return message.KnownPartitions == 0 ? await requests.ScheduleAsync(new TopicPartition(topic.Id, partition), delayed) : await DelayedPlaces.ScheduleAsync(requests, topic, partition, delayed, rest.Now);
     }
 
     private Result<PreparedMessage> Prepare(ReadOnlySpan<byte> body, TopicImage topic, in PublishQuery publish)

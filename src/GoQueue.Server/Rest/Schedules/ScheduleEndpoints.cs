@@ -36,7 +36,7 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
         Result<ScheduleDescription> created = !rest.Topics.Describe(body.Topic).TryGet(out TopicImage? topic, out Error refused) || !RuleOf(body.Every, body.Cron, body.TimeZone, body.StartAt).TryGet(out ScheduleRule? rule, out refused)
             || !Prepare(body.Message, topic).TryGet(out (PartitionIndex? Partition, byte[] Batch) message, out refused)
             ? refused
-            : await broker.Schedules.CreateAsync(topic, body.Name, rule, message.Partition, message.Batch, context.RequestAborted);
+            : await broker.Schedules.By(context.Caller().Author).CreateAsync(topic, body.Name, rule, message.Partition, message.Batch, context.RequestAborted);
         if (created.IsOk)
         {
             context.Response.Headers.Location = $"/v1/schedules/{context.Shown(body.Topic)}/{body.Name}";
@@ -211,6 +211,7 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
         }
 
         json.WriteNumber("nextRun"u8, schedule.NextRun.Value);
+        json.WriteString("producer"u8, schedule.Producer);
         if (!schedule.Batch.IsEmpty)
         {
             using RecordBatchReader reader = RecordBatchReader.Open(schedule.Batch.Span, RecordReadLimits.Default, out _);

@@ -5,6 +5,8 @@ using GoQueue.Broker.Requests.Transactions;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Topics;
+using GoQueue.Server.Access;
+using GoQueue.Server.Grpc.Services;
 using GoQueue.Server.Hosting;
 using GoQueue.Server.Rest.Json;
 using GoQueue.Server.Rest.Publishing;
@@ -47,7 +49,7 @@ internal sealed class TransactionPublishEndpoint(RestContext rest, BrokerPorts b
         }
 
         PublishReceipt receipt = message.DeliverAt is { } deliverAt
-            ? await broker.Delayed.In(message.Transaction.Producer).ScheduleAsync(message.Partition, [new DelayedMessage(deliverAt, batch.Memory)])
+            ? await broker.Delayed.In(message.Transaction.Producer).By(context.Caller()).ScheduleAsync(message.Partition, [new DelayedMessage(deliverAt, batch.Memory)])
             : await rest.PublishAsync(new PublishRequest(message.Partition, batch.Retain(), Acks.All) { KnownPartitions = message.KnownPartitions });
         await (receipt.IsOk
             ? PublishEndpoint.AnswerAsync(context, message.Topic, message.Partition.Partition.Value, receipt, Acks.All, message.DeliverAt)

@@ -1,0 +1,91 @@
+using System.Buffers;
+using System.Text;
+using GoQueue.Broker.Requests.Delayed;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+
+namespace GoQueue.Broker.Delayed;
+
+/// <summary>
+/// Who published a message that waits. The leader adds it as the last header once the message has passed all checks, so it counts for no limit and goes wherever the message goes. It is taken off
+/// before anybody sees the message.
+/// </summary>
+internal static class ProducerHeader
+{
+    /// <summary>Of a name, which a token may make any length; what is longer is cut.</summary>
+    public const int MaxLetters = 200;
+
+    public const int MaxBytes = MaxLetters * 4;
+
+    /// <summary>What the header takes beside its value, at most: its key, and the lengths that grow with it.</summary>
+    private const int Overhead = 32;
+
+    /// <summary>UTF-8; empty for nobody.</summary>
+    public static byte[] Encode(string? name) => Encoding.UTF8.GetBytes(name is { Length: > MaxLetters } ? name[..MaxLetters] : name ?? string.Empty);
+
+    /// <summary>Replaces each batch by one with the header; they share one buffer.</summary>
+    /// <param name="producer">Empty: they stay as they are.</param>
+    public static void AddTo(Span<DelayedMessage> messages, ReadOnlySpan<byte> producer)
+    {
+        if (producer.IsEmpty)
+        {
+            return;
+        }
+
+        int bytes = 0;
+        foreach (DelayedMessage message in messages)
+        {
+            bytes += message.Batch.Length + Overhead + producer.Length;
+        }
+
+        ArrayBufferWriter<byte> all = new(bytes);
+        using RecordBatchBuilder builder = new();
+        foreach (ref DelayedMessage message in messages)
+        {
+            int start = all.WrittenCount;
+            using SharedBuffer named = With(builder, message.Batch.Span, producer);
+            all.Write(named.Span);
+            message = message with { Batch = all.WrittenMemory[start..] };
+        }
+    }
+
+    /// <summary>The same of one batch.</summary>
+    public static ReadOnlyMemory<byte> AddTo(ReadOnlyMemory<byte> batch, ReadOnlySpan<byte> producer)
+    {
+        Span<DelayedMessage> one = [new(UnixMillis.None, batch)];
+        AddTo(one, producer);
+        return one[0].Batch;
+    }
+
+    /// <summary>The batch as it was published, and who did that; null when it does not say.</summary>
+    public static (ReadOnlyMemory<byte> Batch, string? Producer) Split(ReadOnlyMemory<byte> batch)
+    {
+        using RecordBatchReader reader = RecordBatchReader.Open(batch.Span, RecordReadLimits.Default, out _);
+        foreach (Record record in reader)
+        {
+            Record published = record.WithoutLastHeader(DelayHeaders.Producer, out ReadOnlySpan<byte> producer);
+            if (!producer.IsEmpty)
+            {
+                using RecordBatchBuilder builder = new();
+                builder.Reset(lane: reader.Header.Lane);
+                builder.TryAppendCopy(record.Timestamp, published, default, default, int.MaxValue);
+                using SharedBuffer plain = builder.Build();
+                return (plain.Span.ToArray(), Encoding.UTF8.GetString(producer));
+            }
+        }
+
+        return (batch, null);
+    }
+
+    private static SharedBuffer With(RecordBatchBuilder builder, ReadOnlySpan<byte> batch, ReadOnlySpan<byte> producer)
+    {
+        using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
+        builder.Reset(lane: reader.Header.Lane);
+        foreach (Record record in reader)
+        {
+            builder.TryAppendCopy(record.Timestamp, record, DelayHeaders.Producer, producer, int.MaxValue);
+        }
+
+        return builder.Build();
+    }
+}
