@@ -230,11 +230,13 @@ export interface MessageInGroup {
   attempt?: number;
   leaseMsLeft?: number;
   retryAt?: number;
+  skippedAt?: number;
+  skippedBy?: string;
   detail?: string;
 }
 
 export interface MessageState {
-  state: 'readable' | 'scheduled' | 'expired' | 'removed' | 'beyond' | 'undecided' | 'missing';
+  state: 'readable' | 'scheduled' | 'expired' | 'removed' | 'beyond' | 'undecided' | 'aborted' | 'missing';
   logStartOffset: number;
   highWatermark: number;
   deliverAt?: number;

@@ -23,6 +23,10 @@ test('one sentence for each end', () => {
     [state({ groups: [group({ state: 'done' })] }), trace(event('acked')), 'Acknowledged by billing 2026-01-31 12:00:00.'],
     [state({ groups: [group({ state: 'done' })] }), undefined, 'billing is done with it: acknowledged, or left out by a reset.'],
     [state({ groups: [group({ state: 'done' })] }), trace(event('nacked'), event('dead-lettered', { group: 'billing', reason: 'no stock' })), 'Dead letter of billing, because: no stock.'],
+    [state({ groups: [group({ state: 'done', skippedAt: at, skippedBy: 'ann' })] }), undefined, 'Skipped by ann’s offset reset of billing 2026-01-31 12:00:00.'],
+    [state({ groups: [group({ state: 'done', skippedAt: at }), group({ group: 'stock' })] }), undefined, 'Skipped by an offset reset of billing 2026-01-31 12:00:00. Waits for stock.'],
+    [state({ state: 'expired', expiredAt: at, groups: [group({ state: 'done', skippedAt: at })] }), undefined, 'Expired unread 2026-01-31 12:00:00.'],
+    [state({ state: 'aborted' }), undefined, 'Its transaction was aborted: no group gets it, and no reader of committed messages.'],
     [state({ groups: [group({ paused: true })] }), undefined, 'Waits for billing, which is paused.'],
     [state({ state: 'missing' }), trace(event('scheduled'), event('due', { offset: 9 }), event('acked', { offset: 9 })), 'Delivered 2026-01-31 12:00:00 as t/0/9.'],
   ];

@@ -76,7 +76,7 @@ public sealed class BrokerNode : IAsyncDisposable
         Routes = PartitionRouter.Start(options, environment, Partitions, metadata);
         transactions.Start(options.Node, Routes);
         membership = GroupMembership.Start(options.Node, options.Groups, environment with { Time = environment.Sessions ?? environment.Time }, metadata, options.Replication.Replica);
-        GroupRequests groups = new(membership, Routes, metadata, environment.Time, (partition, group) => partitions.TryGet(partition, out PartitionLoop? loop, out _) ? deliveries.RankOf(loop, group) : LaneTable.UsualRank);
+        GroupRequests groups = new(membership, Routes, metadata, environment.Time, environment.Traces, (partition, group) => partitions.TryGet(partition, out PartitionLoop? loop, out _) ? deliveries.RankOf(loop, group) : LaneTable.UsualRank);
         membership.OnIdleGroup(groups.WouldRepeatAsync, groups.ForgetAsync);
         Groups = groups;
         RedriveRequests redriveRequests = new(environment, metadata, Topics, new LetterScan(Routes, groups, environment.Time));

@@ -72,7 +72,7 @@ function OnePlace({ topic, partition, offset }: { topic: string; partition: stri
   );
 }
 
-const moodOf = (sentence: string): Mood => (/^(Dead letter|Given up|Expired unread|Failed)/.test(sentence) ? 'bad' : /^(Acknowledged|Sent again)/.test(sentence) ? 'good' : 'calm');
+const moodOf = (sentence: string): Mood => (/^(Dead letter|Given up|Expired unread|Failed)/.test(sentence) ? 'bad' : /^(Skipped|Its transaction)/.test(sentence) ? 'warn' : /^(Acknowledged|Sent again)/.test(sentence) ? 'good' : 'calm');
 
 function OneTrace({ id }: { id: string }) {
   const live = useLive(`trace ${id}`, (signal) => call<Traces>(`v1/traces/${id}`, { signal }));
@@ -137,7 +137,7 @@ const Step = ({ trace, event }: { trace: Trace; event: TraceEvent }) => (
       {event.attempt !== null && <>attempt {event.attempt} </>}
       {event.untilMs !== null && <>until <Time at={event.untilMs} /> </>}
       {event.reason && <>{event.step !== 'moved' && event.step !== 'cancelled' && 'because '}<Said text={event.reason} /> </>}
-      {(event.topic !== trace.topic || event.offset !== trace.offset) && <>as {event.topic}/{event.partition}/{event.offset} </>}
+      {(event.topic !== trace.topic || event.offset !== trace.offset) && <>as <a href={link(['topics', event.topic], { start: 'offset', partition: event.partition, from: event.offset, message: `${event.partition}.${event.offset}` })}>{event.topic}/{event.partition}/{event.offset}</a> </>}
       {event.node && <span class="muted">on {event.node}</span>}
     </span>
   </li>

@@ -77,7 +77,7 @@ internal sealed partial class GroupRequests
     }
 
     /// <summary>Looks at every place before any of them moves. What is settled after that belongs to the stretch that is left anyway.</summary>
-    private async ValueTask<Result<IReadOnlyList<PositionChange>>> ResetAsPlannedAsync(GroupImage group, TopicImage topic, IReadOnlyList<PositionChange> planned, CancellationToken cancellationToken)
+    private async ValueTask<Result<IReadOnlyList<PositionChange>>> ResetAsPlannedAsync(GroupImage group, TopicImage topic, IReadOnlyList<PositionChange> planned, string? by, CancellationToken cancellationToken)
     {
         if (planned.Count == 0 || planned.DistinctBy(static change => change.Partition).Count() != planned.Count)
         {
@@ -116,7 +116,7 @@ internal sealed partial class GroupRequests
 
         foreach (PositionChange change in planned)
         {
-            if (await ResetAsync(free, new TopicPartition(topic.Id, change.Partition), change.To, cancellationToken) is { Code: not ErrorCode.None } failed)
+            if (await ResetAsync(free, new TopicPartition(topic.Id, change.Partition), change.To, by, cancellationToken) is { Code: not ErrorCode.None } failed)
             {
                 return failed;
             }
@@ -126,9 +126,15 @@ internal sealed partial class GroupRequests
     }
 
     /// <param name="to">None: the partition forgets the group.</param>
-    private async ValueTask<Error> ResetAsync(GroupImage group, TopicPartition partition, Offset to, CancellationToken cancellationToken)
+    private async ValueTask<Error> ResetAsync(GroupImage group, TopicPartition partition, Offset to, string? by, CancellationToken cancellationToken)
     {
+        GroupMessages? before = traces is not null && await DescribeMessagesAsync(group.Name, partition, default, Offset.Max(to, new Offset(1)), cancellationToken) is { IsOk: true } seen ? seen.Value : null;
         using OperationReply reply = await routes.OperateAsync(partition, to.IsNone ? GroupQuestion.Forget(group.Id) : new PositionOrder(group.Id, EpochOf(group), to, IsReset: true).ToOperation(), cancellationToken);
+        if (reply.Error.Code == ErrorCode.None && before is not null)
+        {
+            traces?.Reset(group.Id, partition, before, to, by);
+        }
+
         return reply.Error;
     }
 }

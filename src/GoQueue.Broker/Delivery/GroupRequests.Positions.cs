@@ -64,7 +64,7 @@ internal sealed partial class GroupRequests
 
         if (request.Planned is { } planned && !request.IsDryRun)
         {
-            return await WhilePausedAsync(group, () => ResetAsPlannedAsync(group, topic, planned, cancellationToken), cancellationToken);
+            return await WhilePausedAsync(group, () => ResetAsPlannedAsync(group, topic, planned, request.By, cancellationToken), cancellationToken);
         }
 
         List<(TopicPartition Partition, PositionChange Change)> changes = [];
@@ -82,7 +82,7 @@ internal sealed partial class GroupRequests
 
         foreach ((TopicPartition partition, PositionChange change) in request.IsDryRun ? [] : changes)
         {
-            if (await ResetAsync(group, partition, change.To, cancellationToken) is { Code: not ErrorCode.None } failed)
+            if (await ResetAsync(group, partition, change.To, request.By, cancellationToken) is { Code: not ErrorCode.None } failed)
             {
                 return failed;
             }

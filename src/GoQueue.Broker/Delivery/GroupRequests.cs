@@ -3,6 +3,7 @@ using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Requests;
 using GoQueue.Broker.Requests.Groups;
+using GoQueue.Broker.Tracing;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
@@ -15,8 +16,9 @@ namespace GoQueue.Broker.Delivery;
 /// Consumer groups for callers of this node: who is a member is the coordinator's affair (<see cref="GroupMembership"/>), messages and positions are asked for at the
 /// leaders of the partitions, wherever they are.
 /// </summary>
+/// <param name="traces">Null on a node that records nothing.</param>
 /// <param name="rankOf">Where polls begin: at partitions with the lowest number.</param>
-internal sealed partial class GroupRequests(GroupMembership membership, IPartitionRoutes routes, IMetadataLog metadata, TimeProvider time, Func<TopicPartition, GroupId, int> rankOf) : IGroupRequests
+internal sealed partial class GroupRequests(GroupMembership membership, IPartitionRoutes routes, IMetadataLog metadata, TimeProvider time, TraceNotes? traces, Func<TopicPartition, GroupId, int> rankOf) : IGroupRequests
 {
     /// <summary>Partitions asked at the same time when all of them are.</summary>
     private const int AskedAtOnce = 64;

@@ -31,6 +31,16 @@ public sealed record TraceLine
 
     public string? Group { get; init; }
 
+    /// <summary>Of a reset: tells its group from a later one of the same name.</summary>
+    public string? GroupId { get; init; }
+
+    /// <summary>Of a reset: who asked for it.</summary>
+    public string? By { get; init; }
+
+    /// <summary>It speaks of a group and a stretch of offsets, whatever these hold.</summary>
+    [JsonIgnore]
+    public bool IsReset => Step is TraceStep.Skipped or TraceStep.Rewound;
+
     public string? Consumer { get; init; }
 
     public int Attempt { get; init; }

@@ -155,6 +155,12 @@ internal sealed class TraceLines(string node, Func<string, int, TraceLogId?> log
         json.WriteNumber("partition"u8, note.Partition.Partition.Value);
         json.WriteString("node"u8, node);
         AddText("group"u8, group);
+        if (note.Step is TraceStep.Skipped or TraceStep.Rewound)
+        {
+            AddText("groupId"u8, note.Group?.ToString());
+            AddText("by"u8, note.By);
+        }
+
         AddText("consumer"u8, note.Consumer);
         if (note.Attempt > 0)
         {

@@ -13,6 +13,9 @@ internal sealed record TraceNote(TraceStep Step, TopicPartition Partition, Offse
 
     public string? Consumer { get; init; }
 
+    /// <summary>Of a reset: who asked for it.</summary>
+    public string? By { get; init; }
+
     /// <summary>Of an acknowledgement: it was part of a transaction, which may have stored the message elsewhere.</summary>
     public bool IsInTransaction { get; init; }
 

@@ -53,6 +53,18 @@ internal sealed class TraceRequests(TraceNodes nodes, IMetadataLog metadata) : I
         return new TraceAnswer([.. found.OrderByDescending(static life => life.Events[^1].Time).Take(search.Limit)], [.. silent.Order()]);
     }
 
+    public async ValueTask<IReadOnlyList<SkippingReset>> FindSkipsAsync(TopicPartition partition, Offset offset, CancellationToken cancellationToken)
+    {
+        IReadOnlyList<TraceLine> resets = await new TraceSurvey(nodes, cancellationToken).AskForResetsAsync(TraceLogId.Of(partition).IdOf(offset));
+        MetadataImage image = metadata.Image;
+        return
+        [
+            .. resets.DistinctBy(static reset => reset.GroupId)
+                .Where(last => last is { Step: TraceStep.Skipped, Group: { } name } && image.FindGroup(name) is { IsOk: true } group && group.Value.Id.ToString() == last.GroupId) // not one of the same name that came later
+                .Select(static last => new SkippingReset(last.Group!, last.By, new UnixMillis(last.Time))),
+        ];
+    }
+
     public async ValueTask<IReadOnlyList<TraceFigures>> DescribeAsync(CancellationToken cancellationToken) =>
     [
         .. (await nodes.AskAsync(new TraceQuestion(), cancellationToken)).Select(static told => told.Answer?.Figures is not { } figures ? new TraceFigures(told.Node, IsKnown: false)

@@ -27,21 +27,11 @@ internal sealed class TraceSurvey(TraceNodes nodes, CancellationToken cancellati
         }
     }
 
-    /// <summary>Steps of all nodes, the newest first.</summary>
-    public async ValueTask<IReadOnlyList<TraceLine>> AskAsync(TraceQuestion question)
-    {
-        List<TraceLine> steps = [];
-        foreach ((NodeId node, TraceNodeAnswer? answer) in await nodes.AskAsync(question with { MaxLines = MaxLines }, cancellationToken))
-        {
-            steps.AddRange(answer?.Steps ?? []);
-            if (answer is null)
-            {
-                Silent.Add(node);
-            }
-        }
+    /// <summary>Steps of messages on all nodes, the newest first.</summary>
+    public async ValueTask<IReadOnlyList<TraceLine>> AskAsync(TraceQuestion question) => [.. (await AskForLinesAsync(question)).Where(static line => !line.IsReset)];
 
-        return [.. steps.OrderByDescending(static step => step.Time)]; // those of one node stay as they are
-    }
+    /// <summary>The resets of groups that went over a place, given as a trace id; the newest first.</summary>
+    public async ValueTask<IReadOnlyList<TraceLine>> AskForResetsAsync(string place) => [.. (await AskForLinesAsync(new TraceQuestion { Places = [place] })).Where(static line => line.IsReset)];
 
     /// <summary>The lives of all messages that are expected.</summary>
     public async ValueTask<IReadOnlyList<MessageTrace>> FollowAsync()
@@ -77,6 +67,21 @@ internal sealed class TraceSurvey(TraceNodes nodes, CancellationToken cancellati
         }
 
         return Join();
+    }
+
+    private async ValueTask<IReadOnlyList<TraceLine>> AskForLinesAsync(TraceQuestion question)
+    {
+        List<TraceLine> steps = [];
+        foreach ((NodeId node, TraceNodeAnswer? answer) in await nodes.AskAsync(question with { MaxLines = MaxLines }, cancellationToken))
+        {
+            steps.AddRange(answer?.Steps ?? []);
+            if (answer is null)
+            {
+                Silent.Add(node);
+            }
+        }
+
+        return [.. steps.OrderByDescending(static step => step.Time)]; // those of one node stay as they are
     }
 
     private List<MessageTrace> Join()

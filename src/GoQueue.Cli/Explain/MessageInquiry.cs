@@ -29,12 +29,17 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
             return new Finding("removed", $"retention or compaction has moved the start of the partition to {range.LogStart}");
         }
 
-        message = await ReadAsync();
+        message = await ReadAsync(Isolation.Committed);
         if (message is null)
         {
             if (await client.Delayed.GetAsync(topic, partition, offset, cancel) is { } waiting)
             {
                 return new Finding("waiting", $"published at {Text(waiting.PublishedAt)} to be delivered at {Text(waiting.DeliverAt)}{DelayText.Origin(waiting.Headers)}; it gets another offset then");
+            }
+
+            if (offset < range.LastStable && await ReadAsync(Isolation.Uncommitted) is not null)
+            {
+                return new Finding("aborted", "its transaction was aborted; readers of committed messages leave it out");
             }
 
             return new Finding("no message", "nothing is read at this offset: it holds a record of the broker's own, or compaction has removed the message");
@@ -76,7 +81,9 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
         string paused = group.State == ConsumerGroupState.Paused ? "; the group is paused" : string.Empty;
         if (offset < committed)
         {
-            return new Finding("settled", $"everything before offset {committed} is done");
+            return message is not null && await client.Groups.DescribeMessageAsync(group.Name, place, offset, cancel) is { SkippedAt: { } at } skipped
+                ? new Finding("skipped", $"{(skipped.SkippedBy is { } who ? $"{who}'s" : "an")} offset reset moved the group past it at {Text(at)}")
+                : new Finding("settled", $"everything before offset {committed} is done");
         }
 
         if (!isReadable || message is null)
@@ -103,7 +110,7 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
 
     private static string Left(TimeSpan? lease) => lease is { } left ? $" for another {DurationText.Format(TimeSpan.FromSeconds(Math.Ceiling(left.TotalSeconds)))}" : string.Empty;
 
-    private async Task<ConsumedMessage?> ReadAsync()
+    private async Task<ConsumedMessage?> ReadAsync(Isolation isolation)
     {
         await using GoQueueConsumer reader = client.CreateConsumer(new ConsumerOptions
         {
@@ -112,6 +119,7 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
             StartOffsets = new Dictionary<int, long> { [partition] = offset },
             StopAtEnd = true,
             IncludeExpired = true,
+            Isolation = isolation,
         });
         await foreach (ConsumedMessage first in reader.ReadAsync(cancel))
         {

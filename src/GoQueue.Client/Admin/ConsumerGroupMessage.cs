@@ -25,4 +25,11 @@ public enum ConsumerGroupMessageState
 /// <param name="Attempt">The delivery that is in work; of one that comes again its failures so far.</param>
 /// <param name="LeaseLeft">How long the consumer has it yet; null as long as it has the partition.</param>
 /// <param name="RetryAt">When it comes again.</param>
-public sealed record ConsumerGroupMessage(ConsumerGroupMessageState State, string? Consumer, int Attempt, TimeSpan? LeaseLeft, DateTimeOffset? RetryAt);
+public sealed record ConsumerGroupMessage(ConsumerGroupMessageState State, string? Consumer, int Attempt, TimeSpan? LeaseLeft, DateTimeOffset? RetryAt)
+{
+    /// <summary>When a reset moved the group past it. Null when none did, or no node has a record of that any more.</summary>
+    public DateTimeOffset? SkippedAt { get; init; }
+
+    /// <summary>Who asked for that reset: a user, or an address. Null when that is not known.</summary>
+    public string? SkippedBy { get; init; }
+}

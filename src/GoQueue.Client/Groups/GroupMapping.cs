@@ -41,7 +41,11 @@ internal static class GroupMapping
         message.Consumer.Length > 0 ? message.Consumer : null,
         message.Attempt,
         message.HasLeaseMsLeft ? TimeSpan.FromMilliseconds(message.LeaseMsLeft) : null,
-        message.HasRetryAtMs ? DateTimeOffset.FromUnixTimeMilliseconds(message.RetryAtMs) : null);
+        message.HasRetryAtMs ? DateTimeOffset.FromUnixTimeMilliseconds(message.RetryAtMs) : null)
+    {
+        SkippedAt = message.HasSkippedAtMs ? DateTimeOffset.FromUnixTimeMilliseconds(message.SkippedAtMs) : null,
+        SkippedBy = message.SkippedBy.Length > 0 ? message.SkippedBy : null,
+    };
 
     public static ConsumerGroupDescription FromWire(GroupsDescribeResponse group) => new()
     {

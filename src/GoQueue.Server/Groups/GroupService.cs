@@ -92,7 +92,13 @@ internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing le
 
         Offset offset = new(request.Offset);
         TopicPartition partition = mapping.Find(request.Topic, request.Partition).OrRefuse();
-        return GroupMapping.ToWire((await broker.Groups.DescribeMessagesAsync(request.Group, partition, offset, offset.Next, context.CancellationToken)).OrRefuse(), offset);
+        V1.GroupsDescribeMessageResponse answer = GroupMapping.ToWire((await broker.Groups.DescribeMessagesAsync(request.Group, partition, offset, offset.Next, context.CancellationToken)).OrRefuse(), offset);
+        if (answer.State == V1.GroupMessageState.Done && (await broker.Traces.FindSkipsAsync(partition, offset, context.CancellationToken)).FirstOrDefault(skip => skip.Group == request.Group) is { } reset)
+        {
+            (answer.SkippedAtMs, answer.SkippedBy) = (reset.Time.Value, reset.By ?? string.Empty);
+        }
+
+        return answer;
     }
 
     [NeedsNoRight]
@@ -116,6 +122,7 @@ internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing le
         };
         ResetOffsetsRequest reset = new(request.Group, request.Topic, target, request.DryRun)
         {
+            By = context.GetHttpContext().Caller().Author,
             Partition = request.HasPartition ? new PartitionIndex(request.Partition) : null,
             Planned = request.Planned.Count == 0 ? null : [.. request.Planned.Select(GroupMapping.FromWire)],
         };

@@ -38,7 +38,7 @@ internal sealed class SpanOutput : TraceOutput
         ReadOnlySpan<byte> all = lines;
         foreach (Range line in all.Split((byte)'\n'))
         {
-            if (TraceLine.Read(all[line]) is not { } step)
+            if (TraceLine.Read(all[line]) is not { IsReset: false } step)
             {
                 continue;
             }

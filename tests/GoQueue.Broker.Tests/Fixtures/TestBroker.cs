@@ -78,7 +78,7 @@ internal sealed class TestBroker : IAsyncDisposable
     public IGroupRequests Groups => node.Groups;
 
     /// <summary>The same over partitions that answer otherwise.</summary>
-    public IGroupRequests GroupsOver(Func<IPartitionRoutes, IPartitionRoutes> change) => new GroupRequests(node.Membership, change(node.Routes), metadata, Time, static (_, _) => 0);
+    public IGroupRequests GroupsOver(Func<IPartitionRoutes, IPartitionRoutes> change) => new GroupRequests(node.Membership, change(node.Routes), metadata, Time, null, static (_, _) => 0);
 
     public IRedriveRequests Redrives => node.Redrives;
 

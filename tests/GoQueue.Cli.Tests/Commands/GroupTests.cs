@@ -34,6 +34,28 @@ public sealed class GroupTests(RunningBroker broker) : IClassFixture<RunningBrok
     }
 
     [Fact]
+    public async Task Explain_names_whose_reset_skipped_a_message_and_says_that_a_transaction_was_aborted()
+    {
+        string topic = await broker.CreateTopicAsync("--partitions", "1");
+        await broker.RunAsync("produce", topic, "-m", "a", "-m", "b");
+        await using (GoQueueClient client = GoQueueClient.Connect(broker.Grpc))
+        {
+            await using GoQueueTransaction transaction = await client.Transactions.BeginAsync(topic);
+            await transaction.PublishAsync(topic, ProducerMessage.OfText(null, "never"));
+            await transaction.AbortAsync();
+        }
+
+        await Eventually.TrueAsync(async () => (await ExplainAsync(2)).GetProperty("log").GetProperty("state").GetString() == "aborted", "the partition has the marker");
+        await broker.RunAsync("consume", topic, "--group", topic, "--max", "1");
+        Assert.Equal(0, (await broker.RunAsync("group", "reset-offsets", topic, topic, "--to", "latest")).Code);
+
+        Assert.Equal("settled", (await ExplainAsync(0)).GetProperty("groups")[0].GetProperty("state").GetString());
+        Assert.StartsWith("127.0.0.1's offset reset", (await ExplainAsync(1)).GetProperty("groups")[0].GetProperty("why").GetString(), StringComparison.Ordinal);
+
+        async Task<JsonElement> ExplainAsync(int offset) => JsonDocument.Parse((await broker.RunAsync("message", "explain", topic, "0", $"{offset}", "-o", "json")).Output).RootElement;
+    }
+
+    [Fact]
     public async Task A_member_is_described_with_its_address_and_its_client()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");

@@ -37,6 +37,22 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
     }
 
     [Fact]
+    public async Task The_state_of_a_message_says_that_its_transaction_was_aborted()
+    {
+        string topic = await FreshTopicAsync();
+        string transaction = await BeginAsync("given up");
+        long offset = (await PublishAsync(transaction, topic, "never")).Json.GetProperty("offset").GetInt64();
+        Assert.Equal("undecided", await StateAsync(offset));
+
+        await EndAsync("abort", transaction);
+
+        await Eventually.TrueAsync(async () => await StateAsync(offset) != "undecided", "the partition has the marker");
+        Assert.Equal(("aborted", "missing"), (await StateAsync(offset), await StateAsync(offset + 1)));
+
+        async Task<string?> StateAsync(long at) => (await node.SendAsync("GET", $"/v1/topics/{topic}/partitions/0/messages/{at}/state")).Json.GetProperty("state").GetString();
+    }
+
+    [Fact]
     public async Task T4_a_publish_that_is_sent_again_with_its_id_is_in_the_transaction_once()
     {
         string topic = await FreshTopicAsync();

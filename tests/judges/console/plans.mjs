@@ -1,4 +1,5 @@
 // Acts that people regret: shown before they are done, and refused when somebody else was quicker.
+import { restOf } from './cluster.mjs';
 import { letterKit } from './redrives.mjs';
 
 export async function plans(kit) {
@@ -150,7 +151,7 @@ export async function plans(kit) {
     await until('they are gone', async () => (await letters('waste')) === 0);
   });
 
-  await check('a group goes back by some messages, to where another one is, and away', async () => {
+  await check('a group goes back by some messages, to where another one is, and away; a message says whose reset skipped it', async () => {
     await topic('steps');
     for (let i = 0; i < 4; i++) await publish('steps', { value: `${i}` });
     const ack = async (group, max) => rest('POST', `/v1/groups/${group}/ack`, { receipts: (await poll(group, 'steps', { max })).map((message) => message.receipt) });
@@ -169,6 +170,11 @@ export async function plans(kit) {
     await open('groups/front');
     assert.equal(await reset('shift', 'Offsets in each partition', '-2'), 2);
     assert.equal(await reset('group', 'Group', 'back'), 1);
+    await restOf(cluster.nodes[1].http)('POST', '/v1/groups/back/reset-offsets', { topic: 'steps', to: 'latest' }); // which another node records
+    await kit.visit('find?what=steps/0/2');
+    await see(/^Skipped by 127\.0\.0\.1’s offset reset of back 20.*\. Waits for front\.$/);
+    await shoot('skipped');
+    await kit.visit('groups/front');
     await button('Delete group').click();
     await page.getByLabel('Write front to go on').fill('front');
     await dialog.getByRole('button', { name: 'Delete front' }).click();

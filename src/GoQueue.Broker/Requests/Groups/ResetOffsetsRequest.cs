@@ -5,6 +5,9 @@ namespace GoQueue.Broker.Requests.Groups;
 /// <param name="IsDryRun">Only say what would change.</param>
 public sealed record ResetOffsetsRequest(string Group, string Topic, ResetTarget Target, bool IsDryRun)
 {
+    /// <summary>Who asks, for those who look for a message that was skipped: a user, or an address. Null when nobody says.</summary>
+    public string? By { get; init; }
+
     /// <summary>Null: every partition.</summary>
     public PartitionIndex? Partition { get; init; }
 

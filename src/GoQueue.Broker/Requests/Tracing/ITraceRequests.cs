@@ -12,6 +12,9 @@ public interface ITraceRequests
     /// <summary>Newest first.</summary>
     ValueTask<TraceAnswer> SearchAsync(TraceSearch search, CancellationToken cancellationToken);
 
+    /// <summary>One for each group whose last recorded reset over the offset skipped it.</summary>
+    ValueTask<IReadOnlyList<SkippingReset>> FindSkipsAsync(TopicPartition partition, Offset offset, CancellationToken cancellationToken);
+
     /// <summary>In order of node names.</summary>
     ValueTask<IReadOnlyList<TraceFigures>> DescribeAsync(CancellationToken cancellationToken);
 }

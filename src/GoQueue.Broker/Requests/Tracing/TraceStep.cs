@@ -28,6 +28,12 @@ public enum TraceStep
 
     /// <summary>It outlived its time before a consumer got it.</summary>
     Expired,
+
+    /// <summary>A reset moved a group past offsets. Like the next one it is no part of the life of a message: the offsets may hold none.</summary>
+    Skipped,
+
+    /// <summary>A reset moved a group back before offsets.</summary>
+    Rewound,
 }
 
 /// <summary>The steps as files and answers name them: <c>timed-out</c>.</summary>

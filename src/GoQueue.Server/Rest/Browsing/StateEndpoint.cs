@@ -4,6 +4,7 @@ using System.Text.Json;
 using GoQueue.Broker.Requests;
 using GoQueue.Broker.Requests.Delayed;
 using GoQueue.Broker.Requests.Groups;
+using GoQueue.Broker.Requests.Tracing;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Access;
@@ -18,6 +19,7 @@ internal sealed class StateEndpoint(RestContext rest, BrokerPorts broker)
 {
     private const int MostGroups = 200;
     private const int AtOnce = 16;
+    private const string Done = "done";
 
     public async Task HandleAsync(HttpContext context)
     {
@@ -68,10 +70,19 @@ internal sealed class StateEndpoint(RestContext rest, BrokerPorts broker)
         }
 
         using FetchResult read = await rest.Partitions.FetchAsync(new FetchRequest(partition, offset, 1, TimeSpan.Zero), cancellationToken);
-        return !read.IsOk ? read.Error
-            : StoredRecord.TryLook(read, offset, (record, _) => RecordTtl.IsExpired(record, rest.Now) && RecordTtl.TryGet(record, out long life) ? record.Timestamp.Value + life : 0, out long expired)
-                ? expired > 0 ? state with { State = "expired", ExpiredAt = expired } : state with { State = "readable" }
-            : state;
+        if (!read.IsOk)
+        {
+            return read.Error;
+        }
+
+        if (StoredRecord.TryLook(read, offset, (record, _) => RecordTtl.IsExpired(record, rest.Now) && RecordTtl.TryGet(record, out long life) ? record.Timestamp.Value + life : 0, out long expired))
+        {
+            return expired > 0 ? state with { State = "expired", ExpiredAt = expired } : state with { State = "readable" };
+        }
+
+        // Below the last stable offset, only messages of aborted transactions are kept from readers of committed ones.
+        using FetchResult all = await rest.Partitions.FetchAsync(new FetchRequest(partition, offset, 1, TimeSpan.Zero) { MayReadUncommitted = true }, cancellationToken);
+        return !all.IsOk ? all.Error : StoredRecord.TryLook(all, offset, static (_, _) => true, out _) ? state with { State = "aborted" } : state;
     }
 
     /// <summary>Of the groups that have read in this partition.</summary>
@@ -88,13 +99,17 @@ internal sealed class StateEndpoint(RestContext rest, BrokerPorts broker)
             found[i] = (await broker.Groups.DescribeMessagesAsync(shown[i].Group, partition, offset, offset.Next, token)).TryGet(out GroupMessages? messages, out Error why)
                 ? messages.Start.IsNone ? null : StateOf(shown[i], messages, offset)
                 : why.Code == ErrorCode.UnknownGroup ? null : new MessageInGroup { Group = shown[i].Group, State = "unknown", Detail = context.Shown(why).Detail });
-        return [.. found.OfType<MessageInGroup>().Select(state => state with { Group = context.Shown(state.Group) })];
+        IReadOnlyList<SkippingReset> skips = found.Any(static state => state?.State == Done) ? await broker.Traces.FindSkipsAsync(partition, offset, context.RequestAborted) : [];
+        return [.. found.OfType<MessageInGroup>().Select(state => WithSkip(state, skips) with { Group = context.Shown(state.Group) })];
     }
+
+    private static MessageInGroup WithSkip(MessageInGroup state, IReadOnlyList<SkippingReset> skips) =>
+        state.State == Done && skips.FirstOrDefault(skip => skip.Group == state.Group) is { } reset ? state with { SkippedAt = reset.Time.Value, SkippedBy = reset.By } : state;
 
     private static MessageInGroup StateOf(GroupSummary group, GroupMessages messages, Offset offset)
     {
         MessageInGroup state = new() { Group = group.Group, State = "waiting", Paused = group.State == GroupState.Paused };
-        return messages.IsDone(offset) ? state with { State = "done" }
+        return messages.IsDone(offset) ? state with { State = Done }
             : messages.InWork is [var lease, ..] ? state with { State = "in-work", Consumer = lease.Consumer, Attempt = lease.Attempt, LeaseMsLeft = lease.MillisLeft < 0 ? null : lease.MillisLeft }
             : messages.ToRetry is [var failed, ..] ? state with { State = "retrying", Attempt = failed.Failures, RetryAt = failed.RetryAt.Value }
             : state;
@@ -104,7 +119,7 @@ internal sealed class StateEndpoint(RestContext rest, BrokerPorts broker)
 /// <summary>Answer of GET .../messages/{offset}/state.</summary>
 internal sealed record MessageStateAnswer
 {
-    [Description("readable; scheduled (waits until deliverAt); expired (at expiredAt); removed (by retention or compaction); beyond (nothing is readable there yet); undecided (behind an open transaction); missing (a record of the broker's own, one of an aborted transaction, or removed by compaction).")]
+    [Description("readable; scheduled (waits until deliverAt); expired (at expiredAt); removed (by retention or compaction); beyond (nothing is readable there yet); undecided (behind an open transaction); aborted (its transaction was); missing (a record of the broker's own, or removed by compaction).")]
     public required string State { get; init; }
 
     public required long LogStartOffset { get; init; }
@@ -124,7 +139,7 @@ internal sealed record MessageInGroup
 {
     public required string Group { get; init; }
 
-    [Description("waiting, in-work (leased to consumer), retrying (after a failure, from retryAt on), done (acknowledged, or given up), or unknown.")]
+    [Description("waiting, in-work (leased to consumer), retrying (after a failure, from retryAt on), done (acknowledged, given up, or skipped by a reset), or unknown.")]
     public required string State { get; init; }
 
     [Description("The group is paused: it gets no messages.")]
@@ -139,6 +154,12 @@ internal sealed record MessageInGroup
     public long? LeaseMsLeft { get; init; }
 
     public long? RetryAt { get; init; }
+
+    [Description("Done: a reset moved the group past it then, as far as nodes still have a record of that. Milliseconds since 1970.")]
+    public long? SkippedAt { get; init; }
+
+    [Description("Who asked for that reset: a user, or an address while nobody is asked who they are.")]
+    public string? SkippedBy { get; init; }
 
     [Description("Why it is unknown.")]
     public string? Detail { get; init; }

@@ -1,6 +1,7 @@
 using GoQueue.Broker.Requests.Groups;
 using GoQueue.Core;
 using GoQueue.Metadata.Groups;
+using GoQueue.Server.Access;
 using GoQueue.Server.Groups;
 using GoQueue.Server.Hosting;
 using GoQueue.Server.Rest.Json;
@@ -128,6 +129,7 @@ internal sealed class GroupEndpoints(RestContext rest, BrokerPorts broker, Group
 
         ResetOffsetsRequest request = new(RestContext.GroupOf(context), body.Topic, target, body.DryRun ?? false)
         {
+            By = context.Caller().Author,
             Partition = body.Partition is { } partition ? new PartitionIndex(partition) : null,
             Planned = body.Planned?.Select(static one => new PositionChange(new PartitionIndex(one.Partition), one.From is { } from ? new Offset(from) : Offset.None, new Offset(one.To))).ToArray(),
         };
