@@ -9,6 +9,7 @@ export interface AuditEntry {
   address?: string;
   act: string;
   on: string[];
+  changes?: { what: string; from: string | null; to: string | null }[];
   result: string;
   count?: number;
 }
@@ -33,6 +34,17 @@ export function AuditScreen({ node }: { node: string }) {
   );
 }
 
+const mostShown = 5;
+
+const Changes = ({ entry: { changes = [] } }: { entry: AuditEntry }) => (
+  <>
+    {changes.slice(0, mostShown).map(({ what, from, to }) => (
+      <div class="small" key={what}><Said text={what} />: {from !== null && <del><Said text={from} /></del>} → {to === null ? 'gone' : <ins><Said text={to} /></ins>}</div>
+    ))}
+    {changes.length > mostShown && <div class="small muted">and {changes.length - mostShown} more</div>}
+  </>
+);
+
 export const AuditTable = ({ entries }: { entries: AuditEntry[] }) => (
   <Table
     label="Administrative acts"
@@ -41,8 +53,8 @@ export const AuditTable = ({ entries }: { entries: AuditEntry[] }) => (
     columns={[
       { name: 'Time', cell: (entry) => <Time at={Date.parse(entry.time)} /> },
       { name: 'Who', cell: (entry) => <Said text={entry.user || 'anybody'} /> },
-      { name: 'What', cell: (entry) => <code>{entry.act}</code>, class: 'act' },
-      { name: 'On', cell: (entry) => <Said text={entry.on.join(', ')} /> },
+      { name: 'What', cell: (entry) => <><code>{entry.act}</code><Changes entry={entry} /></>, class: 'act' },
+      { name: 'On', cell: (entry) => (entry.on.length > 0 ? <Said text={entry.on.join(', ')} /> : '–') },
       { name: 'Result', cell: (entry) => <State mood={entry.result === 'ok' ? 'good' : 'warn'}>{entry.result}{entry.count ? `, ${entry.count} times` : ''}</State> },
       { name: 'From', cell: (entry) => <Said text={entry.address} />, isExtra: true },
     ]}

@@ -13,6 +13,7 @@ internal sealed class AccessInterceptor(AccessGate gate) : Interceptor
     {
         HttpContext http = context.GetHttpContext();
         http.Features.Get<AuditTrail>()?.Take(request.ToString() ?? string.Empty); // a message is written as JSON
+        AuditTrail.Attend(http);
         try
         {
             if (gate.RefuseBody(http, request) is { } refusal)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Threading.Channels;
+using GoQueue.Metadata.Planning;
 
 namespace GoQueue.Server.Access;
 
@@ -34,7 +35,7 @@ internal sealed class AuditLog : IAsyncDisposable
 
     /// <summary>An administrative act, with how it ended.</summary>
     public ValueTask ActedAsync(Caller caller, string act, AuditTrail about, string result) =>
-        IsOn ? entries.Writer.WriteAsync(new AuditEntry(time.GetUtcNow(), caller, act, about.On, result, 1) { Request = about.Request }) : ValueTask.CompletedTask;
+        IsOn ? entries.Writer.WriteAsync(new AuditEntry(time.GetUtcNow(), caller, act, about.On, result, 1) { Request = about.Request, Changes = about.Changes }) : ValueTask.CompletedTask;
 
     /// <summary>What may come many times a second, as refusals do. Costs a look-up when the same was there a moment ago.</summary>
     public void Counted(Caller caller, string act, string on, string result)
@@ -160,6 +161,7 @@ internal sealed class AuditLog : IAsyncDisposable
                 json.WriteString("request"u8, entry.Request);
             }
 
+            WriteChanges(json, entry.Changes);
             json.WriteString("result"u8, entry.Result);
             if (entry.Count > 1)
             {
@@ -173,8 +175,30 @@ internal sealed class AuditLog : IAsyncDisposable
         return line.ToArray();
     }
 
+    private static void WriteChanges(Utf8JsonWriter json, IReadOnlyList<PlannedChange> changes)
+    {
+        if (changes.Count == 0)
+        {
+            return;
+        }
+
+        json.WriteStartArray("changes"u8);
+        foreach (PlannedChange change in changes)
+        {
+            json.WriteStartObject();
+            json.WriteString("what"u8, change.What);
+            json.WriteString("from"u8, change.From);
+            json.WriteString("to"u8, change.To);
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
+    }
+
     private sealed record AuditEntry(DateTimeOffset At, Caller Caller, string Act, IReadOnlyList<string> On, string Result, long Count)
     {
         public string Request { get; init; } = string.Empty;
+
+        public IReadOnlyList<PlannedChange> Changes { get; init; } = [];
     }
 }

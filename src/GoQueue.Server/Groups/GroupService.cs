@@ -122,11 +122,10 @@ internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing le
         };
         ResetOffsetsRequest reset = new(request.Group, request.Topic, target, request.DryRun)
         {
-            By = context.GetHttpContext().Caller().Author,
             Partition = request.HasPartition ? new PartitionIndex(request.Partition) : null,
             Planned = request.Planned.Count == 0 ? null : [.. request.Planned.Select(GroupMapping.FromWire)],
         };
-        return GroupMapping.ToWire((await broker.Groups.ResetOffsetsAsync(reset, context.CancellationToken)).OrRefuse());
+        return GroupMapping.ToWire((await GroupReset.RunAsync(broker, context.GetHttpContext(), reset, context.CancellationToken)).OrRefuse());
     }
 
     [Needs(AccessActions.Alter, ResourceKind.Group)]

@@ -3,6 +3,7 @@ using System.Text;
 using GoQueue.Broker.Planning;
 using GoQueue.Core;
 using GoQueue.Metadata.Planning;
+using GoQueue.Server.Access;
 using GoQueue.Server.Hosting;
 using V1 = GoQueue.Contracts.V1;
 
@@ -38,7 +39,16 @@ internal sealed class ActPlans(BrokerPorts broker)
             return (await acts.TryAsync(act, cancellationToken)).TryGet(out IReadOnlyList<PlannedChange>? changes, out Error error) ? ToWire(changes) : error;
         }
 
-        return await acts.DoAsync(act, changes => isPlanned ? Refuse(request, changes) : null, cancellationToken) is { } failed ? failed : (V1.Plan?)null;
+        IReadOnlyList<PlannedChange> compared = [];
+        Error? failed = await acts.DoAsync(
+            act,
+            changes =>
+            {
+                compared = changes;
+                return isPlanned ? Refuse(request, changes) : null;
+            },
+            cancellationToken);
+        return failed is { } why ? why : Done(compared);
     }
 
     /// <summary>The same of an act with an answer.</summary>
@@ -64,9 +74,10 @@ internal sealed class ActPlans(BrokerPorts broker)
     /// <param name="act">None when it is done.</param>
     public static async ValueTask<Result<V1.Plan?>> RunAsync(V1.IPlannedRequest request, Func<ValueTask<Result<IReadOnlyList<PlannedChange>>>> look, Func<ValueTask<Error>> act)
     {
+        IReadOnlyList<PlannedChange>? changes = [];
         if (request.DryRun || request.Plan.Length > 0)
         {
-            if (!(await look()).TryGet(out IReadOnlyList<PlannedChange>? changes, out Error error))
+            if (!(await look()).TryGet(out changes, out Error error))
             {
                 return error;
             }
@@ -82,11 +93,18 @@ internal sealed class ActPlans(BrokerPorts broker)
             }
         }
 
-        return await act() is { Code: not ErrorCode.None } failed ? failed : (V1.Plan?)null;
+        return await act() is { Code: not ErrorCode.None } failed ? failed : Done(changes);
     }
 
     /// <summary>Null when it is done.</summary>
     public static async ValueTask<Error?> RefusalOf(ValueTask<Error> act) => await act is { Code: not ErrorCode.None } refused ? refused : (Error?)null;
+
+    /// <summary>No plan, which says that it is done; the audit log has what changed.</summary>
+    private static Result<V1.Plan?> Done(IReadOnlyList<PlannedChange> changes)
+    {
+        AuditTrail.Changed(changes);
+        return (V1.Plan?)null;
+    }
 
     private static Error? Refuse(V1.IPlannedRequest request, IReadOnlyList<PlannedChange> changes) => IdOf(changes) == request.Plan ? null
         : new Error(ErrorCode.PreconditionFailed, $"this would do something else by now than plan {request.Plan} has shown, so nothing was done: look at a new plan with a dry run");

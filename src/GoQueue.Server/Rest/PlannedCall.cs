@@ -42,6 +42,7 @@ internal static class PlannedCall
         }
 
         QueryReader query = new(context.Request.Query, [.. Parameters, .. context.Request.Query.Keys]); // the others are for the call
+        AuditTrail.Attend(context);
         request.DryRun |= query.Flag(DryRun);
         request.Plan = query.Text(Plan) ?? request.Plan;
         if (request.DryRun)

@@ -38,6 +38,28 @@ public sealed class AccessTests
     }
 
     [Fact]
+    public async Task The_audit_log_has_before_and_after_of_plans_that_were_done_and_of_resets()
+    {
+        await using SecureNode node = await SecureNode.StartAsync();
+        await using GoQueueClient client = node.Connect(node.AdminKey);
+        await node.SendAsync(node.AdminKey, "POST", "/v1/topics", """{"name":"orders","partitions":1}""");
+        await node.SendAsync(node.AdminKey, "POST", "/v1/topics/orders/publish", """{"value":"a"}""");
+        await node.SendAsync(node.AdminKey, "POST", "/v1/groups/billing/commit", """{"offsets":[{"topic":"orders","partition":0,"offset":1}]}""");
+
+        const string Five = """{"settings":{"maxAttempts":5}}""";
+        string plan = (await node.SendAsync(node.AdminKey, "PATCH", "/v1/topics/orders?dryRun=true", Five)).Json.GetProperty("id").GetString()!;
+        await node.SendAsync(node.AdminKey, "PATCH", $"/v1/topics/orders?plan={plan}", Five);
+        (await node.SendAsync(node.AdminKey, "PATCH", $"/v1/topics/orders?plan={plan}", """{"settings":{"maxAttempts":6}}""")).IsRefused(HttpStatusCode.PreconditionFailed, "PRECONDITION_FAILED");
+        TopicConfiguration seven = new() { MaxAttempts = 7 };
+        await client.Admin.AlterTopicAsync(await client.Admin.PlanTopicAlterationAsync("orders", seven), "orders", seven);
+        await node.SendAsync(node.AdminKey, "POST", "/v1/groups/billing/reset-offsets", """{"topic":"orders","to":"earliest"}""");
+
+        await Grpc.Eventually.TrueAsync(() => node.AuditLines().Length >= 7);
+        IEnumerable<JsonElement> changes = node.AuditLines().SelectMany(static line => JsonSerializer.Deserialize<JsonElement>(line).TryGetProperty("changes", out JsonElement some) ? some.EnumerateArray().ToArray() : []);
+        Assert.Equal(["1 to 0", "3 to 5", "5 to 7"], changes.Select(static change => $"{change.GetProperty("from")} to {change.GetProperty("to")}").Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
     public async Task A_key_may_do_what_its_role_and_rules_say_until_it_is_revoked()
     {
         await using SecureNode node = await SecureNode.StartAsync();

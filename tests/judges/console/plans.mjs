@@ -26,6 +26,9 @@ export async function plans(kit) {
     await button('Set limits').click();
     await closed();
     assert.equal(await limit(), 3);
+    await kit.visit('audit');
+    await page.locator('tbody tr', { hasText: 'PATCH /v1/quotas' }).getByText('5 → 3').waitFor();
+    await shoot('audit-changes');
   });
 
   await check('a leadership is handed over, and partitions are added', async () => {

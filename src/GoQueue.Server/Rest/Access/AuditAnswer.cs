@@ -30,8 +30,26 @@ internal sealed record AuditEntryAnswer
 
     public required IReadOnlyList<string> On { get; init; }
 
+    [Description("The body of the request, or its first 1000 characters.")]
+    public string? Request { get; init; }
+
+    [Description("What became of what, the first hundred: of acts that were done as a plan had shown them, and of resets of offsets.")]
+    public IReadOnlyList<AuditedChange>? Changes { get; init; }
+
     public required string Result { get; init; }
 
     [Description("How many alike; absent for one.")]
     public long? Count { get; init; }
+}
+
+/// <summary>One thing that an act made otherwise.</summary>
+internal sealed record AuditedChange
+{
+    public required string What { get; init; }
+
+    [Description("Before; null when it was not there.")]
+    public string? From { get; init; }
+
+    [Description("After; null when it is gone.")]
+    public string? To { get; init; }
 }

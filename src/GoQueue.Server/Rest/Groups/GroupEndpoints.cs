@@ -129,11 +129,10 @@ internal sealed class GroupEndpoints(RestContext rest, BrokerPorts broker, Group
 
         ResetOffsetsRequest request = new(RestContext.GroupOf(context), body.Topic, target, body.DryRun ?? false)
         {
-            By = context.Caller().Author,
             Partition = body.Partition is { } partition ? new PartitionIndex(partition) : null,
             Planned = body.Planned?.Select(static one => new PositionChange(new PartitionIndex(one.Partition), one.From is { } from ? new Offset(from) : Offset.None, new Offset(one.To))).ToArray(),
         };
-        await JsonReply.AnswerAsync(context, await broker.Groups.ResetOffsetsAsync(request, context.RequestAborted), GroupMapping.ToWire);
+        await JsonReply.AnswerAsync(context, await GroupReset.RunAsync(broker, context, request, context.RequestAborted), GroupMapping.ToWire);
     }
 
     public async Task PauseAsync(HttpContext context)
