@@ -7,6 +7,7 @@ import { link, type Route } from '../route';
 import { Empty, Loaded, Notice, Said, Time } from '../ui/basics';
 import { type Column, SaveRows, Table } from '../ui/table';
 import { DiscardDialog, RedriveDialog, Redrives } from './redrives';
+import { SingleLetters } from './single-letters';
 
 interface LetterTopic {
   topic: string;
@@ -15,6 +16,7 @@ interface LetterTopic {
 }
 
 export function LettersScreen({ route, session }: { route: Route; session: Session }) {
+  if (route.path[1] && route.path[2] === 'single') return <SingleLetters topic={route.path[1]} route={route} session={session} key={route.path[1]} />;
   return route.path[1] ? <Reasons topic={route.path[1]} session={session} key={route.path[1]} /> : <LetterTopics session={session} />;
 }
 
@@ -81,7 +83,7 @@ function Reasons({ topic, session }: { topic: string; session: Session }) {
               {reasons.length === 0 ? <Empty title="Nothing is left here."><p>What was given up was sent again, or retention removed it.</p></Empty> : (
                 <div class="below">
                   <Table label="Reasons" rows={reasons} rowKey={(reason) => JSON.stringify([reason.reason, reason.group, reason.source])} columns={columns} />
-                  <div class="pages"><span>{several(reasons.length, 'reason')}</span><a href={link(['topics', topic])}>The messages</a><SaveRows file={topic} rows={reasons} columns={columns} /></div>
+                  <div class="pages"><span>{several(reasons.length, 'reason')}</span><a href={link(['letters', topic, 'single'])}>One by one</a><a href={link(['topics', topic])}>The messages</a><SaveRows file={topic} rows={reasons} columns={columns} /></div>
                 </div>
               )}
             </>

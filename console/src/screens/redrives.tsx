@@ -50,11 +50,24 @@ const Actions = ({ redrive, done }: { redrive: Redrive; done: () => void }) => {
   );
 };
 
+/** Which letters a dialog is about: all before the ends, those of a reason among them, or only single ones. */
+interface Choice {
+  topic: string;
+  reason?: LetterReason;
+  letters: number;
+  ends?: number[];
+  only?: { partition: number; offset: number }[];
+  close: () => void;
+}
+
+/** More redrives than any letter has had. */
+const anyNumber = 1000;
+
 /** Ends letters for good, as planned by the cluster. */
-export function DiscardDialog({ topic, reason, letters, ends, close }: { topic: string; reason?: LetterReason; letters: number; ends: number[]; close: () => void }) {
+export function DiscardDialog({ topic, reason, letters, ends, only, close }: Choice) {
   const [typed, setTyped] = useState('');
   const source = topic.replace(/\.dlq$/, '');
-  const plan = useLive('discard', (signal) => call<Redrive>('v1/redrives', { method: 'POST', body: { topic, ends, discard: true, ...(reason && { reason: reason.reason, givenUpBy: reason.group || undefined }) }, signal }), 0);
+  const plan = useLive('discard', (signal) => call<Redrive>('v1/redrives', { method: 'POST', body: { topic, ends, letters: only, discard: true, ...(reason && { reason: reason.reason, givenUpBy: reason.group || undefined }) }, signal }), 0);
   return (
     <Dialog title={`Discard ${several(letters, 'message')}`} close={close}>
       {reason && <p>Those that <Said text={reason.group} /> gave up because: <Said text={reason.reason} /></p>}
@@ -69,12 +82,13 @@ export function DiscardDialog({ topic, reason, letters, ends, close }: { topic: 
 }
 
 /** First the plan of the cluster, then exactly that. */
-export function RedriveDialog({ topic, reason, letters, ends, close }: { topic: string; reason?: LetterReason; letters: number; ends: number[]; close: () => void }) {
+export function RedriveDialog({ topic, reason, letters, ends, only, close }: Choice) {
   const source = reason?.source ?? topic.replace(/\.dlq$/, '');
   const [to, setTo] = useState('');
   const [rate, setRate] = useState('100');
   const [plan, setPlan] = useState<Redrive>();
-  const body = { topic, ends, ...(reason && { reason: reason.reason, givenUpBy: reason.group || undefined }), ...(to && { targetTopic: to }), ...(rate && { rate: Number(rate) }) };
+  const body = { topic, ends, letters: only, ...(reason && { reason: reason.reason, givenUpBy: reason.group || undefined }), ...(to && { targetTopic: to }), ...(rate && { rate: Number(rate) }) };
+  const look = async (more = {}) => setPlan(await call<Redrive>('v1/redrives', { method: 'POST', body: { ...body, ...more } }));
   const change = (set: (value: string) => void) => (event: { currentTarget: HTMLInputElement }) => {
     set(event.currentTarget.value);
     setPlan(undefined);
@@ -89,7 +103,7 @@ export function RedriveDialog({ topic, reason, letters, ends, close }: { topic: 
         <ul class="changes" aria-label="Plan">
           {plan.targets.map((target) => <li key={target.topic}>{several(target.letters, 'message')} to <ins>{target.topic}</ins></li>)}
           {plan.letters === 0 && <li>Nothing is sent.</li>}
-          {plan.tooOften > 0 && <li>{several(plan.tooOften, 'message')} stay: sent again too often before</li>}
+          {plan.tooOften > 0 && <li>{several(plan.tooOften, 'message')} stay: sent again too often before <Act name="Plan with these too" isPlain act={() => look({ maxRedrives: anyNumber })} /></li>}
           {plan.unread > 0 && <li>{several(plan.unread, 'offset')} were not looked at: make another plan for them later</li>}
         </ul>
       )}
@@ -97,7 +111,7 @@ export function RedriveDialog({ topic, reason, letters, ends, close }: { topic: 
         <button type="button" onClick={close}>Close</button>
         {plan && <button type="button" onClick={() => setPlan(undefined)}>Plan again</button>}
         {plan ? <Act key="do" name={`Redrive ${several(plan.letters, 'message')} to ${plan.targets.length > 1 ? `${plan.targets.length} topics` : plan.targets[0]?.topic ?? source}`} isReady={plan.letters > 0} act={() => call(`v1/redrives/${plan.id}/start`, { method: 'POST', body: {} })} done={close} />
-          : <Act key="look" name="Show the plan" act={async () => setPlan(await call<Redrive>('v1/redrives', { method: 'POST', body }))} />}
+          : <Act key="look" name="Show the plan" act={() => look()} />}
       </div>
     </Dialog>
   );

@@ -42,6 +42,27 @@ export async function redrives(kit) {
     await see(/PRECONDITION_FAILED/);
     assert.deepEqual(await places('errands'), [1, 2]);
   });
+
+  await check('a single letter is chosen and sent again, also one that was sent too often before', async () => {
+    await rest('POST', '/v1/topics/errands/publish', { value: 'stubborn', headers: { 'goqueue-redrives': '3' } });
+    for (let isGivenUp = false; !isGivenUp; ) {
+      for (const { value, receipt } of await kit.poll('workers', 'errands')) {
+        isGivenUp ||= value === 'stubborn';
+        await rest('POST', `/v1/groups/workers/${value === 'stubborn' ? 'reject' : 'ack'}`, { receipts: [receipt] });
+      }
+    }
+    await until('it is a letter', async () => (await letters('errands')) === 3);
+    await open('letters/errands.dlq');
+    await page.getByRole('link', { name: 'One by one' }).click();
+    await page.getByRole('row', { name: /workers 1 3 stubborn/ }).getByRole('checkbox').check();
+    await shoot('single-letters');
+    await button('Redrive 1 chosen').click();
+    await button('Show the plan').click();
+    await button('Plan with these too').click();
+    await button('Redrive 1 message to errands').click();
+    await until('it is sent', async () => (await letters('errands')) === 2);
+    assert.deepEqual((await kit.poll('workers', 'errands', { waitMs: 30_000 })).map((message) => message.value), ['stubborn']);
+  });
 }
 
 /** A redrive whose node dies: call what is returned afterwards. */
