@@ -76,7 +76,7 @@ public static class ErrorCodes
         ErrorCode.Overloaded => ("OVERLOADED", "A bounded queue is full; nothing was done, repeat after a pause.", true),
         ErrorCode.NotLeader => ("NOT_LEADER", "This node does not lead the partition; refresh the metadata and repeat.", true),
         ErrorCode.OffsetNotAvailable => ("OFFSET_NOT_AVAILABLE", "The end of the partition is not yet known to this leader; repeat.", true),
-        ErrorCode.ShuttingDown => ("SHUTTING_DOWN", "The node is stopping; nothing was done, repeat elsewhere or later.", true),
+        ErrorCode.ShuttingDown => ("SHUTTING_DOWN", "The node is starting or stopping; nothing was done, repeat elsewhere or later.", true),
         ErrorCode.DiskFull => ("DISK_FULL", "The disk has no room; nothing was written, free space and repeat.", true),
         ErrorCode.MetadataUnavailable => ("METADATA_UNAVAILABLE", "The metadata log cannot take a decision now; repeat.", true),
         ErrorCode.Timeout => ("TIMEOUT", "The request did not finish in its time; whether it took effect is not known.", true),
