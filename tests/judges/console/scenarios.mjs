@@ -138,7 +138,7 @@ export async function scenarios(kit) {
   await check('looking takes nothing', async () => {
     await topic('looked');
     await publish('looked', { value: 'mine' });
-    const [taken] = await poll('lookers', 'looked', { visibilityMs: 60_000, consumer: 'c7' });
+    const [taken] = await poll('lookers', 'looked', { visibilityMs: 600_000, consumer: 'c7' });
     await open('topics/looked');
     await page.locator('tbody a').first().click();
     await see('Priority');
@@ -153,7 +153,7 @@ export async function scenarios(kit) {
     await shoot('group');
     await button('Give to others').click();
     await until('nobody has it', async () => (await rest('GET', '/v1/groups/lookers/leases')).leases.length === 0);
-    assert.equal((await poll('lookers', 'looked'))[0].offset, taken.offset);
+    assert.equal((await poll('lookers', 'looked', { waitMs: 30_000 }))[0].offset, taken.offset);
   });
 
   await check('an expired message is said to be that', async () => {
