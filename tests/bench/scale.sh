@@ -30,7 +30,7 @@ scale_load() {
 scale_log() {
   local written=0 size curve=''
   fresh && topic '{"name":"long","partitions":3}' || return 1
-  for size in ${BENCH_LOG_GB:-1 10 30 50 100}; do
+  for size in 1 10 30 50 100; do
     [ "$(df --output=avail -BG "$data" | tail -n 1 | tr -dc 0-9)" -gt $((size - written + 15)) ] || break
     bench produce --topic long --messages "$((size - written))000000" --warm-up 0s >"$scratch/scale.json" || return 1
     written=$size

@@ -1,4 +1,4 @@
-# The section `security` of tests/bench/run: what TLS and rules cost, and what one tenant costs another. Brokers stand side by side and are measured in turns, because rates of different minutes
+# The sections `security` and `tenants` of tests/bench/run: what TLS and rules cost, and what one tenant costs another. Brokers stand side by side and are measured in turns, because rates of different minutes
 # differ by more than what is looked for.
 # shellcheck shell=bash disable=SC2154
 
@@ -32,11 +32,14 @@ secured_load() { # name, file of the key or none: one run
   secured "$1" "$2" bench produce --topic load --duration "${seconds}s" --server-pid "${secured_pid[$1]}"
 }
 
-security() {
+security() { side_by_side security_costs; }
+tenants() { side_by_side security_neighbours; }
+
+side_by_side() {
   local i name key_of_acl=$data/load.key status=0
   stop_broker
   rm -rf "$data" && mkdir -p "$data"
-  security_costs && security_neighbours || status=1
+  "$1" || status=1
   secured_stop
   return $status
 }

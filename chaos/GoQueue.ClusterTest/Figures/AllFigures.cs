@@ -56,7 +56,7 @@ internal static class AllFigures
     {
         Cluster cluster = await stage.ClusterAsync();
         JsonElement result = await BenchAsync(stage, cluster, "--duration", "10s", "--warm-up", "5s", "--partitions", "3", "--batch-bytes", "256KiB", "--producers", "2");
-        Row("cluster of 3: publish, as fast as it goes", $"{Number(result, "result", "messagesPerSecond"):0} msg/s", "75,000; aim 200,000", $"{Load}, batches of 256 KiB, 2 producers, 3 partitions; {Busy(result)}");
+        Row("cluster of 3: publish, as fast as it goes", $"{Number(result, "result", "messagesPerSecond"):0} msg/s", "200,000; aim 300,000", $"{Load}, batches of 256 KiB, 2 producers, 3 partitions; {Busy(result)}");
     }
 
     private static async Task PacedAsync(Stage stage)
@@ -66,7 +66,7 @@ internal static class AllFigures
         Row(
             "cluster of 3: publish at 20,000 msg/s, p99 until acknowledged",
             $"{Number(result, "latencyMs", "p99"):0.0} ms",
-            "< 12 ms; aim < 5 ms",
+            "8 ms; aim 5",
             $"open loop after 40 s of warm-up, {Load}, 3 partitions, linger 3 ms; p50 {Number(result, "latencyMs", "p50"):0.0}, p99.9 {Number(result, "latencyMs", "p99.9"):0.0}; {Number(result, "result", "messagesPerSecond"):0} msg/s reached; {Busy(result)}");
     }
 
