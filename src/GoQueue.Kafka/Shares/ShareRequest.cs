@@ -5,7 +5,7 @@ namespace GoQueue.Kafka.Shares;
 /// <param name="Fetch">Null when nothing is to be leased.</param>
 /// <param name="Partitions">Those that join the session, and those with something to settle; in the order of the request, topics together.</param>
 /// <param name="Forgotten">Those that leave the session.</param>
-internal sealed record ShareRequest(string Group, string Member, int Epoch, ShareFetch? Fetch, IReadOnlyList<SharedPartition> Partitions, IReadOnlyList<(Guid Topic, int Partition)> Forgotten) 
+internal sealed record ShareRequest(string Group, string Member, int Epoch, ShareFetch? Fetch, IReadOnlyList<SharedPartition> Partitions, IReadOnlyList<(Guid Topic, int Partition)> Forgotten)
 {
     /// <summary>Of the kind that only settles, which has an answer of its own.</summary>
     public bool IsAcknowledgement { get; init; }
@@ -32,7 +32,8 @@ internal sealed partial class ShareAcknowledgeRequest
         Epoch,
         null,
         [.. Topics.SelectMany(static topic => topic.Partitions.Select(one => new SharedPartition(topic.Id, one.Index, Array.ConvertAll(one.Settled, static batch => new Acknowledgement(batch.First, batch.Last, batch.Kinds)))))],
-        []) { IsAcknowledgement = true };
+        [])
+    { IsAcknowledgement = true };
 }
 
 /// <param name="MaxMessages">Never more, though clients allow it.</param>
