@@ -25,13 +25,10 @@ public sealed class BufferPoolTests
     }
 
     [Fact]
-    public void A_longer_one_serves_unless_it_is_twice_as_long()
+    public void The_length_of_an_array_does_not_depend_on_which_are_idle()
     {
-        byte[] idle = pool.Rent(8192);
-        pool.Return(idle);
-        Assert.NotSame(idle, pool.Rent(4096));
-        Assert.NotSame(idle, pool.Rent(8193));
-        Assert.Same(idle, pool.Rent(4097));
+        pool.Return(pool.Rent(8192));
+        Assert.Equal(5120, pool.Rent(4097).Length);
     }
 
     [Fact]
