@@ -47,6 +47,7 @@ internal static class BannedSymbols
             "the disk behind ILogDirectory; the simulator brings another"),
         new("GoQueue.Storage", "GoQueue.Storage.Directories.PhysicalLogFile", ["T:System.IO.RandomAccess"], "a file of PhysicalLogDirectory"),
         new("GoQueue.Storage", "GoQueue.Storage.Directories.DirectWriter", ["T:System.IO.RandomAccess"], "the end of a PhysicalLogFile, read back once"),
+        new("GoQueue.Storage", "GoQueue.Storage.Directories.DirectReader", ["T:System.IO.RandomAccess"], "large reads of a PhysicalLogFile"),
         new("GoQueue.Storage", "GoQueue.Storage.Directories.Posix", [NativeImport], "what PhysicalLogDirectory needs and the base library lacks"),
     ];
 
