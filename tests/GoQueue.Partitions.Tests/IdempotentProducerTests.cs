@@ -1,6 +1,7 @@
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Partitions.Producers;
+using GoQueue.Testing;
 using static GoQueue.Partitions.Tests.PartitionStateExtensions;
 
 namespace GoQueue.Partitions.Tests;
@@ -253,12 +254,7 @@ public sealed class IdempotentProducerTests
         PartitionState state = new();
         byte[] bytes = new byte[RecordBatchLayout.HeaderSize];
         long sum = 0;
-        Run(1000); // warm up: tables grow, methods are compiled
-
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        Run(10_000);
-
-        Assert.Equal(0, GC.GetAllocatedBytesForCurrentThread() - before);
+        Assert.Equal(0, Allocated.By(() => Run(10_000)));
         Assert.NotEqual(0, sum);
 
         void Run(int turns)

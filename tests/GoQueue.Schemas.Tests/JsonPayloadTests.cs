@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using GoQueue.Core;
+using GoQueue.Testing;
 using Json.Schema;
 using static GoQueue.Schemas.Tests.Sample;
 
@@ -62,14 +63,7 @@ public sealed class JsonPayloadTests
     {
         SchemaDocument schema = OfJson(Order);
         byte[] payload = Encoding.UTF8.GetBytes("""{"id":1,"email":"ada@example.com","lines":[{"sku":"abc","count":"many"},{"sku":"b"}]}""");
-        schema.WhyNot(payload, isFramed: false);
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        for (int i = 0; i < 100; i++)
-        {
-            Assert.Null(schema.WhyNot(payload, isFramed: false));
-        }
-
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 100);
+        Assert.Equal(0, Allocated.By(() => Assert.Null(schema.WhyNot(payload, isFramed: false))));
     }
 
     /// <summary>Random schemas and values, judged by the library as well.</summary>

@@ -79,15 +79,15 @@ public sealed class TraceTests
         Assert.False(broker.LoopOf(partition).IsTraced);
         Assert.Equal("Received Stored Replicated", Assert.Single(await broker.Traces.SearchAsync()).Steps());
         TopicSettings settings = broker.LoopOf(partition).Topic;
-        long before = GC.GetAllocatedBytesForCurrentThread();
         bool isWanted = false;
-        for (int i = 0; i < 1000; i++)
+        Assert.Equal(0, Allocated.By(() =>
         {
-            isWanted |= TraceNotes.Wants(settings, new Offset(i), 1, failures: 0);
-        }
-
+            for (int i = 0; i < 1000; i++)
+            {
+                isWanted |= TraceNotes.Wants(settings, new Offset(i), 1, failures: 0);
+            }
+        }));
         Assert.False(isWanted);
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 999); // less than a byte each
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using GoQueue.Cli.Bench;
+using GoQueue.Testing;
 
 namespace GoQueue.Cli.Tests.Bench;
 
@@ -86,13 +87,12 @@ public sealed class LatencyHistogramTests
     public void Recording_allocates_nothing()
     {
         LatencyHistogram histogram = new();
-        histogram.Record(1);
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        for (int i = 0; i < 10_000; i++)
+        Assert.Equal(0, Allocated.By(() =>
         {
-            histogram.Record(i * 1000);
-        }
-
-        Assert.Equal(before, GC.GetAllocatedBytesForCurrentThread());
+            for (int i = 0; i < 10_000; i++)
+            {
+                histogram.Record(i * 1000);
+            }
+        }));
     }
 }

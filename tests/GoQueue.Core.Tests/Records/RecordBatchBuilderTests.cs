@@ -1,5 +1,6 @@
 using System.Text;
 using GoQueue.Core.Records;
+using GoQueue.Testing;
 
 namespace GoQueue.Core.Tests.Records;
 
@@ -218,14 +219,11 @@ public class RecordBatchBuilderTests
     {
         using RecordBatchBuilder builder = new();
         RecordHeader[] headers = [RecordHeader.OfText("trace", "abc")];
-        Fill(builder, headers);
-        builder.Reset();
-
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        Fill(builder, headers);
-        long allocated = GC.GetAllocatedBytesForCurrentThread() - before;
-
-        Assert.Equal(0, allocated);
+        Assert.Equal(0, Allocated.By(() =>
+        {
+            builder.Reset();
+            Fill(builder, headers);
+        }));
     }
 
     private static void Fill(RecordBatchBuilder builder, RecordHeader[] headers)

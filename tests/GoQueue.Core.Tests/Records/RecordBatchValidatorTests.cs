@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using GoQueue.Core.Records;
+using GoQueue.Testing;
 
 namespace GoQueue.Core.Tests.Records;
 
@@ -152,11 +153,7 @@ public class RecordBatchValidatorTests
     public void A_sound_batch_is_checked_without_allocating()
     {
         byte[] batch = TestBatches.Small(50);
-        CheckAll(batch);
-
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        CheckAll(batch);
-        Assert.Equal(0, GC.GetAllocatedBytesForCurrentThread() - before);
+        Assert.Equal(0, Allocated.By(() => CheckAll(batch)));
     }
 
     [Fact]

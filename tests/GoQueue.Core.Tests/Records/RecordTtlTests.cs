@@ -1,5 +1,6 @@
 using System.Text;
 using GoQueue.Core.Records;
+using GoQueue.Testing;
 
 namespace GoQueue.Core.Tests.Records;
 
@@ -40,10 +41,7 @@ public class RecordTtlTests
     public void Asking_allocates_nothing()
     {
         byte[] batch = TestBatches.Encode([new PlainRecord(0, 0, null, null, [("other", [1]), (RecordTtl.HeaderName, "500"u8.ToArray())])]);
-        AnyExpired(batch, new UnixMillis(1));
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        AnyExpired(batch, new UnixMillis(1));
-        Assert.Equal(0, GC.GetAllocatedBytesForCurrentThread() - before);
+        Assert.Equal(0, Allocated.By(() => AnyExpired(batch, new UnixMillis(1))));
     }
 
     private static bool AnyExpired(byte[] batch, UnixMillis now)

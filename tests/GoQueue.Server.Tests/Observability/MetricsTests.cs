@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using GoQueue.Server.Observability.Metrics;
 using GoQueue.Server.Tests.Fixtures;
+using GoQueue.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace GoQueue.Server.Tests.Observability;
@@ -108,10 +109,7 @@ public sealed class MetricsTests : IDisposable
     {
         Counter<long> counter = meter.CreateCounter<long>("goqueue.test.lean");
         object route = "/v1";
-        Measure(counter, route, 100);
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        Measure(counter, route, 10_000);
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 1000);
+        Assert.InRange(Allocated.By(() => Measure(counter, route, 10_000)), 0, 1000);
     }
 
     [Fact]
