@@ -21,7 +21,7 @@ public sealed class AllocationTests
         for (int round = 0; round < 3; round++)
         {
             await producer.EnqueueAsync("t", message);
-            EnqueueMany(producer, message, 3000); // the arrays grow to their size here
+            EnqueueMany(producer, message, 4050); // the arrays grow to their size here
             await producer.FlushAsync();
         }
 
