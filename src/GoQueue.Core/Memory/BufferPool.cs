@@ -10,7 +10,7 @@ namespace GoQueue.Core;
 /// <param name="maxIdleBytes">Beyond it the size gives way that was not asked for the longest. Arrays of more than half of it are not kept.</param>
 public sealed class BufferPool(int maxIdleBytes)
 {
-    /// <summary>There are so many sizes from one power of two to the next: an array is at most a quarter longer than asked for.</summary>
+    /// <summary>There are so many sizes from one power of two to the next: a new array is at most a quarter longer than asked for.</summary>
     private const int SizesPerDoubling = 4;
     private const int SmallestBytes = 64;
 
@@ -31,26 +31,33 @@ public sealed class BufferPool(int maxIdleBytes)
     /// <summary>Of the arrays that wait to be used again.</summary>
     public long IdleBytes => Volatile.Read(ref idleBytes);
 
-    /// <summary>An array of at least that length, with unspecified content. How long it is follows from the length alone: caches count by it, and a simulation has to go the same way again.</summary>
+    /// <summary>The length of an array that is made for so many bytes.</summary>
+    public int LengthFor(int length) => ClassOf(length) < idle.Length ? LengthOf(ClassOf(length)) : length;
+
+    /// <summary>An array of at least that length, with unspecified content. An idle one serves that is less than twice as long as a new one: else every change in the sizes of batches would make new ones.</summary>
     public byte[] Rent(int length)
     {
-        int at = ClassOf(length);
-        if (at >= idle.Length)
+        int first = ClassOf(length);
+        if (first >= idle.Length)
         {
             return GC.AllocateUninitializedArray<byte>(length);
         }
 
         lock (gate)
         {
-            lastWanted[at] = ++rents;
-            if (idle[at].TryPop(out byte[]? array))
+            lastWanted[first] = ++rents;
+            for (int at = first; at < Math.Min(first + SizesPerDoubling, idle.Length); at++)
             {
-                idleBytes -= array.Length;
-                return array;
+                if (idle[at].TryPop(out byte[]? array))
+                {
+                    lastWanted[at] = rents;
+                    idleBytes -= array.Length;
+                    return array;
+                }
             }
         }
 
-        int bytes = LengthOf(at);
+        int bytes = LengthOf(first);
         return GC.AllocateUninitializedArray<byte>(bytes, pinned: bytes is >= SmallestPinnedBytes and < LargeObjectBytes);
     }
 

@@ -18,14 +18,17 @@ public sealed class SharedBuffer : IDisposable
     {
         Interlocked.Add(ref held, array.Length);
         this.array = array;
+        Capacity = BufferPool.OfThisProcess.LengthFor(length);
         Length = length;
     }
 
     /// <summary>Bytes of all buffers of this process that somebody holds, with the room that the pool gave beyond what was asked for.</summary>
     public static long HeldBytes => Volatile.Read(ref held);
 
-    /// <summary>Bytes of memory that it takes.</summary>
-    public int Capacity => Bytes.Length;
+    /// <summary>
+    /// Bytes of memory that it takes, unless the pool had only a longer array at hand, which <see cref="HeldBytes"/> counts. Caches go by this, so that a simulation goes the same way whatever the pool holds.
+    /// </summary>
+    public int Capacity { get; }
 
     /// <summary>Bytes in use.</summary>
     public int Length { get; private set; }

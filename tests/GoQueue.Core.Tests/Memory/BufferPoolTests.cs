@@ -25,10 +25,21 @@ public sealed class BufferPoolTests
     }
 
     [Fact]
-    public void The_length_of_an_array_does_not_depend_on_which_are_idle()
+    public void A_longer_one_serves_unless_it_is_twice_as_long()
     {
-        pool.Return(pool.Rent(8192));
-        Assert.Equal(5120, pool.Rent(4097).Length);
+        byte[] idle = pool.Rent(8192);
+        pool.Return(idle);
+        Assert.NotSame(idle, pool.Rent(4096));
+        Assert.NotSame(idle, pool.Rent(8193));
+        Assert.Same(idle, pool.Rent(4097));
+    }
+
+    [Fact]
+    public void The_capacity_of_a_buffer_does_not_depend_on_which_arrays_are_idle()
+    {
+        SharedBuffer.Rent(8192).Release();
+        using SharedBuffer shorter = SharedBuffer.Rent(4097);
+        Assert.Equal(5120, shorter.Capacity);
     }
 
     [Fact]

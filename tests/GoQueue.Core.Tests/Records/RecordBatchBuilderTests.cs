@@ -47,7 +47,6 @@ public class RecordBatchBuilderTests
         foreach ((SharedBuffer built, SharedBuffer finished) in batches)
         {
             Assert.Equal(built.Span, finished.Span);
-            Assert.InRange(finished.Capacity, finished.Length, codec == CompressionCodec.None ? 2 * finished.Length : int.MaxValue);
             built.Release();
             finished.Release();
         }
