@@ -188,8 +188,8 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
 
         DuePortion portion = DuePortion.Of(view.Value, new UnixMillis(Volatile.Read(ref now)), schedule => Log.UnknownTimeZone(environment.Logger, partition.Partition, schedule.Name));
         IReadOnlyList<ScheduledMessage> messages = portion.Messages;
-        UnixMillis written = UnixMillis.From(environment.Time);
-        written = written > messages[^1].DueAt ? written : messages[^1].DueAt;
+        UnixMillis began = UnixMillis.From(environment.Time);
+        UnixMillis written = began > messages[^1].DueAt ? began : messages[^1].DueAt;
         IReadOnlyList<SharedBuffer> visible = VisibleBatches.Of(messages, written);
         if (replica.Has(DeliberateBugs.DeliverTwice))
         {
@@ -212,7 +212,7 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
         await partition.WaitForCommitAsync(new Offset(behind.Value - 1), Pause, CancellationToken.None);
         if (partition.HighWatermark >= behind)
         {
-            environment.Traces?.Delivered(partition, messages, behind);
+            environment.Traces?.Delivered(partition, messages, behind, began);
         }
 
         return portion.Next;

@@ -29,22 +29,23 @@ internal static class ScheduleSteps
         traces.Add(dueAt.IsNone ? TraceStep.Cancelled : TraceStep.Moved, partition, message.Id, message.Batch, dueAt, author: author);
 
     /// <param name="end">Behind the copies that readers see.</param>
-    public static void Delivered(this TraceNotes traces, PartitionLoop partition, IReadOnlyList<ScheduledMessage> messages, Offset end)
+    /// <param name="began">Before those were stored: steps are shown in the order of their times.</param>
+    public static void Delivered(this TraceNotes traces, PartitionLoop partition, IReadOnlyList<ScheduledMessage> messages, Offset end, UnixMillis began)
     {
         for (int i = 0; i < messages.Count; i++)
         {
             if (messages[i].RunAt is null)
             {
-                traces.Add(TraceStep.Due, partition, messages[i].Id, messages[i].Batch, UnixMillis.None, end + (i - messages.Count));
+                traces.Add(TraceStep.Due, partition, messages[i].Id, messages[i].Batch, UnixMillis.None, end + (i - messages.Count), time: began);
             }
         }
     }
 
-    private static void Add(this TraceNotes traces, TraceStep step, PartitionLoop partition, Offset id, ReadOnlyMemory<byte> batch, UnixMillis dueAt, Offset? next = null, ChangeAuthor author = default)
+    private static void Add(this TraceNotes traces, TraceStep step, PartitionLoop partition, Offset id, ReadOnlyMemory<byte> batch, UnixMillis dueAt, Offset? next = null, ChangeAuthor author = default, UnixMillis? time = null)
     {
         if (TraceNotes.Wants(partition.Topic, id, 1, failures: author.IsAlwaysRecorded ? 1 : 0))
         {
-            traces.Add(new TraceNote(step, partition.Partition, id, 1, traces.Now)
+            traces.Add(new TraceNote(step, partition.Partition, id, 1, time ?? traces.Now)
             {
                 IsForced = author.IsAlwaysRecorded, Reason = string.IsNullOrEmpty(author.Name) ? null : $"by {author.Name}", Until = dueAt, Next = next ?? Offset.None, Message = MessageFacts.Keep(batch.Span),
             });
