@@ -156,7 +156,6 @@ public sealed class TraceTests
         }
 
         Assert.Equal(MessageStatus.Scheduled, Assert.Single(await broker.Traces.SearchAsync()).Status);
-        broker.Time.AutoAdvanceAmount = TimeSpan.FromMilliseconds(1); // no two steps have the same time
         await broker.WhileTimePassesAsync(async () =>
             await Eventually.TrueAsync(async () => (await broker.Traces.GetAsync()).Any(static trace => trace.Steps() == "Scheduled Due Stored Replicated"), "it was delivered"));
 
