@@ -60,7 +60,7 @@ internal static class Healing
             }
 
             int voters = quorum.Body.GetProperty("members").EnumerateArray().Count(member => member.GetProperty("role").GetString() == "voter");
-            if (voters < Math.Min(bed.Grounds.Count, 5))
+            if (voters < ((Math.Min(bed.Grounds.Count, 5) - 1) | 1)) // the controller makes an odd number vote
             {
                 return $"{voters} of {bed.Grounds.Count} nodes vote";
             }
