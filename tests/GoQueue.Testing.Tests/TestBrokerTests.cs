@@ -43,13 +43,14 @@ public sealed class TestBrokerTests : IAsyncLifetime
     public async Task A_lease_that_is_not_settled_in_time_runs_out_and_the_message_comes_again_until_it_is_a_dead_letter()
     {
         await SendAsync("orders", "3 apples");
+        await using GoQueueGroupConsumer worker = Client.CreateGroupConsumer(new GroupConsumerOptions { Group = "billing", Topics = ["orders"] });
+        await using IAsyncEnumerator<GroupMessage> messages = worker.ReadAsync().GetAsyncEnumerator(); // one for all: the last poll of one that has ended may still take a message
         foreach (int attempt in (int[])[1, 2, 3])
         {
-            await using GoQueueGroupConsumer worker = Client.CreateGroupConsumer(new GroupConsumerOptions { Group = "billing", Topics = ["orders"] });
-            GroupMessage message = await FirstAsync(worker);
-            Assert.Equal(attempt, message.Attempt);
+            Assert.True(await messages.MoveNextAsync());
+            Assert.Equal(attempt, messages.Current.Attempt);
             await broker.AdvanceAsync(TimeSpan.FromHours(1));
-            message.Ack(); // too late
+            messages.Current.Ack(); // too late
         }
 
         Assert.Equal(["3 apples"], await ReadAsync("orders.dlq"));
@@ -129,16 +130,6 @@ public sealed class TestBrokerTests : IAsyncLifetime
             () => TestBroker.StartAsync(new TestBrokerOptions { Settings = new Dictionary<string, string> { ["http.max-body-byte"] = "64KiB" } }));
 
         Assert.Contains("http.max-body-byte", wrong.Message, StringComparison.Ordinal);
-    }
-
-    private static async Task<GroupMessage> FirstAsync(GoQueueGroupConsumer worker)
-    {
-        await foreach (GroupMessage message in worker.ReadAsync())
-        {
-            return message;
-        }
-
-        throw new InvalidOperationException("the consumer ended");
     }
 
     private static async Task<List<ConsumedMessage>> MessagesAsync(GoQueueClient client, string topic)

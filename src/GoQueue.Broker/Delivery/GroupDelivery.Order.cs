@@ -80,7 +80,7 @@ internal sealed partial class GroupDelivery
     {
         if (run.Count > 0)
         {
-            poll.Add(leases.Add(poll.Delivery, run, poll.Request.Consumer, poll.ExpiresAt));
+            poll.Add(leases.Add(poll.Delivery, run, poll.Request.Consumer, poll.ExpiresAt(Now)));
             rates.Add(run.History.Lane, run.Count, Now);
         }
     }

@@ -103,7 +103,7 @@ internal sealed partial class GroupDelivery(GroupId group, GroupLeases leases, I
 
         TakeBackUnreceived(request);
         TimeSpan visibility = request.Visibility ?? services.VisibilityOf(partition.Topic);
-        Poll poll = new(request, services.Ids.Next(), visibility == LeaseRequest.Forever ? TimeSpan.MaxValue : Now + visibility, partition.Topic.CleanupPolicy == CleanupPolicy.Compact);
+        Poll poll = new(request, services.Ids.Next(), visibility, partition.Topic.CleanupPolicy == CleanupPolicy.Compact);
         bool isByLane = IsByLane(request);
         Error error = isByLane ? await LeaseByLaneAsync(poll) : await LeaseWaitingAsync(poll);
         if (!isByLane && error.Code == ErrorCode.None && !MustWait(visibility))
@@ -125,7 +125,8 @@ internal sealed partial class GroupDelivery(GroupId group, GroupLeases leases, I
         }
 
         Note(poll);
-        UnixMillis expiresAt = visibility == LeaseRequest.Forever ? UnixMillis.None : new UnixMillis(Wall.Value + (long)visibility.TotalMilliseconds);
+        TimeSpan now = Now;
+        UnixMillis expiresAt = visibility == LeaseRequest.Forever ? UnixMillis.None : new UnixMillis(Wall.Value + (long)(poll.ExpiresAt(now) - now).TotalMilliseconds);
         TraceLeases(poll, expiresAt);
         services.Metrics.Delivered(poll.Leases.Sum(lease => lease.Count), poll.Leases.Sum(lease => lease.Attempt > 1 ? lease.Count : 0), poll.ByLane);
         return poll.ToReply(expiresAt, isByLane);

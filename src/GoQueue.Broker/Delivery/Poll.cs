@@ -9,19 +9,17 @@ namespace GoQueue.Broker.Delivery;
 
 /// <summary>The answer to one poll while it is put together.</summary>
 /// <param name="isCompacted">Another read of the same batches may bring other messages of them.</param>
-internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan expiresAt, bool isCompacted) : IDisposable
+internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan visibility, bool isCompacted) : IDisposable
 {
     private readonly List<BufferSlice> slices = [];
     private readonly List<OffsetRange> carried = [];
     private int messages;
     private long bytes;
+    private TimeSpan? expiresAt;
 
     public LeaseRequest Request => request;
 
     public long Delivery => delivery;
-
-    /// <summary>Monotonic.</summary>
-    public TimeSpan ExpiresAt => expiresAt;
 
     public List<LeasedRange> Leases { get; } = [];
 
@@ -33,6 +31,9 @@ internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan expires
 
     /// <summary>Messages leased by this poll, by lane number.</summary>
     public int[] ByLane { get; } = new int[5];
+
+    /// <summary>Monotonic. The time counts from the first lease: how long it took to find that is not the consumer's.</summary>
+    public TimeSpan ExpiresAt(TimeSpan now) => expiresAt ??= visibility == LeaseRequest.Forever ? TimeSpan.MaxValue : now + visibility;
 
     public void Add(Lease lease)
     {

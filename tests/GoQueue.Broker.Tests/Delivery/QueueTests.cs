@@ -101,6 +101,29 @@ public sealed class QueueTests
     }
 
     [Fact]
+    public async Task A_slow_read_does_not_shorten_the_lease()
+    {
+        VirtualDisk disk = new();
+        await using (TestBroker before = TestBroker.Open(disk))
+        {
+            await before.PublishAsync(await before.CreateAsync("orders"), Batches.Of("a"));
+        }
+
+        await using TestBroker broker = TestBroker.Open(disk);
+        Worker worker = new(broker.Groups, "billing", "orders");
+        broker.Reads.Hold();
+        Task<IReadOnlyList<Delivered>> polling = worker.PollAsync();
+        await Eventually.TrueAsync(() => broker.Reads.Waiting > 0, "the poll reads");
+        broker.Time.Advance(Visibility * 0.75);
+        broker.Reads.Release();
+        IReadOnlyList<Delivered> got = await polling;
+
+        broker.Time.Advance(Visibility * 0.75);
+
+        Assert.Equal([ErrorCode.None], await worker.AckAsync(got));
+    }
+
+    [Fact]
     public async Task What_is_given_back_comes_again_in_offset_order_however_it_came_back()
     {
         await using TestBroker broker = TestBroker.Open();

@@ -9,6 +9,8 @@ internal sealed class HeldScheduler : ITurnScheduler
     private readonly ConcurrentQueue<ITurn> waiting = new();
     private volatile bool isHeld;
 
+    public int Waiting => waiting.Count;
+
     public void Schedule(ITurn turn)
     {
         if (isHeld)

@@ -67,6 +67,9 @@ internal sealed class TestBroker : IAsyncDisposable
     /// <summary>Openings and closings of partitions.</summary>
     public HeldScheduler Openings { get; } = new();
 
+    /// <summary>Reads from the disk.</summary>
+    public HeldScheduler Reads { get; } = new();
+
     public ITopicRequests Topics => node.Topics;
 
     public IDeletedTopicRequests DeletedTopics => node.DeletedTopics;
@@ -180,7 +183,7 @@ internal sealed class TestBroker : IAsyncDisposable
     private BrokerEnvironment BrokerSide() => new()
     {
         Committers = Turns,
-        Readers = new HeldScheduler(),
+        Readers = Reads,
         Openers = Openings,
         Time = Time,
         NewId = () => new Guid(++ids, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1),
