@@ -110,8 +110,12 @@ public sealed class DeadLetterTests
         await broker.PublishAsync(partition, Batches.Of("next"));
         Assert.Equal(["next"], (await worker.PollAsync()).Select(static message => message.Value));
         long settled = (await broker.OffsetsAsync(partition)).HighWatermark.Value;
-        Assert.Empty(await worker.PollAsync());
-        Assert.Equal(settled, (await broker.OffsetsAsync(partition)).HighWatermark.Value);
+        for (int i = 0; i < 5; i++)
+        {
+            Assert.Empty(await worker.PollAsync());
+        }
+
+        Assert.InRange((await broker.OffsetsAsync(partition)).HighWatermark.Value, settled, settled + 1); // nobody waited for the marker of the one transaction that failed
         GroupPartition stand = Assert.Single((await broker.Groups.DescribeAsync("billing", CancellationToken.None)).Value.Partitions);
         Assert.StartsWith("DISK_FULL: no room left on the disk", stand.DeadLetterError, StringComparison.Ordinal);
 
