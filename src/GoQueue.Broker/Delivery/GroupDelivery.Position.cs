@@ -74,11 +74,12 @@ internal sealed partial class GroupDelivery
             notALetter = refusedLetters.Message;
         }
 
-        Result<(GroupPosition Position, Offset End, bool IsDone)> seen = await partition.InspectAsync(state => (
+        Result<(GroupPosition Position, Offset End, bool IsDone, bool IsUndecided)> seen = await partition.InspectAsync(state => (
             GroupPosition.Of(state, group, start, end),
             state.Cursors.EndOfMessages(end),
-            notALetter < start || !state.Cursors.TryGet(group, out GroupCursor? cursor) || cursor.IsSettled(notALetter)));
-        if (!seen.TryGet(out (GroupPosition Position, Offset End, bool IsDone) found, out Error failed))
+            notALetter < start || !state.Cursors.TryGet(group, out GroupCursor? cursor) || cursor.IsSettled(notALetter),
+            state.Transactions.Of(group).Any()));
+        if (!seen.TryGet(out (GroupPosition Position, Offset End, bool IsDone, bool IsUndecided) found, out Error failed))
         {
             return OperationReply.Refused(failed);
         }
@@ -98,7 +99,11 @@ internal sealed partial class GroupDelivery
         }
 
         UnixMillis oldest = position.Lag > 0 ? await TimeOfAsync(partition, Offset.Max(position.Start, start), cancellationToken) : UnixMillis.None;
-        return new PositionReply(position.Start, start, Offset.Max(position.Start, found.End), position.Lag, oldest, InFlight) { LettersRefused = found.IsDone ? string.Empty : WhyNoLetters() }.ToReply();
+        return new PositionReply(position.Start, start, Offset.Max(position.Start, found.End), position.Lag, oldest, InFlight)
+        {
+            LettersRefused = found.IsDone ? string.Empty : WhyNoLetters(),
+            IsUndecided = found.IsUndecided,
+        }.ToReply();
     }
 
     private string WhyNoLetters()

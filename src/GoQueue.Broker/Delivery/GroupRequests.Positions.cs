@@ -42,7 +42,7 @@ internal sealed partial class GroupRequests
             }
         }
 
-        return default;
+        return request.ConfirmsOwner ? await membership.ConfirmOwnersAsync(group, request.Positions.Select(static position => position.Partition), cancellationToken) : default;
     }
 
     public async ValueTask<Result<IReadOnlyList<PositionChange>>> ResetOffsetsAsync(ResetOffsetsRequest request, CancellationToken cancellationToken)
@@ -128,7 +128,7 @@ internal sealed partial class GroupRequests
                     return refused;
                 }
 
-                positions.Add(new CommittedPosition(known.Partition, known.Committed) { Done = known.Done });
+                positions.Add(new CommittedPosition(known.Partition, known.Committed) { Done = known.Done, IsUndecided = known.IsUndecided });
             }
         }
 
@@ -158,6 +158,7 @@ internal sealed partial class GroupRequests
         return new GroupPartition(topic, partition, group is null ? null : MemberOf(group, partition), stand.Committed, stand.End, stand.Lag, age, stand.InFlight, default)
         {
             DeadLetterError = stand.LettersRefused.Length > 0 ? stand.LettersRefused : null,
+            IsUndecided = stand.IsUndecided,
         };
     }
 

@@ -239,6 +239,12 @@ public sealed partial class GroupMembership
             : Find(group, identity);
     }
 
+    /// <summary>None when the quorum says that the partitions have the same owners as in that image: whoever gets them later finds what was written before. Codes: FencedMember, MetadataUnavailable.</summary>
+    public async ValueTask<Error> ConfirmOwnersAsync(GroupImage before, IEnumerable<TopicPartition> partitions, CancellationToken cancellationToken) =>
+        await environment.CatchUpAsync(cancellationToken) is { } unsure ? unsure
+        : metadata.Image.TryGetGroup(before.Id, out GroupImage? now) && partitions.All(partition => now.OwnerOf(partition).Member == before.OwnerOf(partition).Member) ? default
+        : new Error(ErrorCode.FencedMember, $"a partition of group {before.Name} has gone to another member meanwhile");
+
     /// <summary>None when done. Codes: InvalidGroupName, UnknownGroup, MetadataUnavailable.</summary>
     public async ValueTask<Error> PauseAsync(string name, bool isPaused, CancellationToken cancellationToken)
     {

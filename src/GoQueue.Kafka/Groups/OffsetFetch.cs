@@ -30,13 +30,14 @@ internal sealed partial class OffsetFetchRequest
     }
 
     /// <param name="isErrorBeside">The oldest version has no place for an error but at the partitions.</param>
-    private static async ValueTask<(KafkaError Error, OffsetFetchResponse.Topic[] Topics)> FindAsync(string name, Topic[]? topics, bool isErrorBeside, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    private async ValueTask<(KafkaError Error, OffsetFetchResponse.Topic[] Topics)> FindAsync(string name, Topic[]? topics, bool isErrorBeside, IKafkaBroker broker, ClientNames names, CancellationToken gone)
     {
         KafkaError error = names.Group(name, AccessActions.Describe, out string group);
         List<Stand> stands = Find(topics ?? [], names);
         error = error != KafkaError.None ? error
             : topics is null ? await FindAllAsync(group, stands, broker.Groups, names, gone)
             : await LookAsync(group, stands, broker.Groups, gone);
+        stands = stands.ConvertAll(stand => IsStable && stand.IsUndecided ? stand with { Error = KafkaError.UnstableOffsetCommit, Committed = Offset.None } : stand); // or the next owner does it again (KIP-447)
         return (error, Show(error == KafkaError.None ? stands : isErrorBeside ? [] : stands.ConvertAll(stand => stand with { Error = error })));
     }
 
@@ -67,7 +68,7 @@ internal sealed partial class OffsetFetchRequest
 
         for (int i = 0; i < known.Length; i++)
         {
-            stands[known[i]] = stands[known[i]] with { Committed = positions[i].Done };
+            stands[known[i]] = stands[known[i]] with { Committed = positions[i].Done, IsUndecided = positions[i].IsUndecided };
         }
 
         return KafkaError.None;
@@ -84,7 +85,7 @@ internal sealed partial class OffsetFetchRequest
         {
             if (names.ShowsTopic(one.Partition.Topic, out string topic))
             {
-                stands.Add(new Stand(topic, one.Partition.Partition.Value, one.Error.Code.ToGroupError(), one.Partition, one.Done));
+                stands.Add(new Stand(topic, one.Partition.Partition.Value, one.Error.Code.ToGroupError(), one.Partition, one.Done) { IsUndecided = one.IsUndecided });
             }
         }
 
@@ -96,5 +97,8 @@ internal sealed partial class OffsetFetchRequest
 
     private static OffsetFetchResponse.Partition Show(Stand stand) => new() { Index = stand.Partition, Offset = stand.Committed.Value, Note = string.Empty, Error = stand.Error };
 
-    private readonly record struct Stand(string Topic, int Partition, KafkaError Error, TopicPartition Id, Offset Committed);
+    private readonly record struct Stand(string Topic, int Partition, KafkaError Error, TopicPartition Id, Offset Committed)
+    {
+        public bool IsUndecided { get; init; }
+    }
 }

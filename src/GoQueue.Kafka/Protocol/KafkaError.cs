@@ -63,6 +63,7 @@ internal enum KafkaError : short
     FencedInstanceId = 82,
     GroupSubscribedToTopic = 86,
     InvalidRecord = 87,
+    UnstableOffsetCommit = 88,
     UnknownTopicId = 100,
     TransactionAbortable = 120,
     InvalidRecordState = 121,

@@ -46,7 +46,7 @@ internal sealed partial class TxnOffsetCommitRequest
 
         foreach (IGrouping<MemberIdentity?, CommittedPosition> part in positions.GroupBy(position => Committer(broker, group, position.Partition)))
         {
-            Error error = await broker.Groups.CommitAsync(new CommitRequest(group, part.Key, [.. part]) { Transaction = transaction }, gone);
+            Error error = await broker.Groups.CommitAsync(new CommitRequest(group, part.Key, [.. part]) { Transaction = transaction, ConfirmsOwner = true }, gone);
             if (error.Code != ErrorCode.None)
             {
                 return Tell(error.Code);

@@ -4,6 +4,7 @@ using System.Text.Json;
 using GoQueue.Broker.Requests;
 using GoQueue.Core;
 using GoQueue.Core.Records;
+using GoQueue.Kafka.Groups;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Records;
 using GoQueue.Kafka.Topics;
@@ -77,16 +78,7 @@ public sealed class NewestTransactionTests : IAsyncLifetime
     {
         await node.SendAsync("POST", "/v1/topics/orders/publish", """{"value":"a"}""");
         ProducerIdentity first = await BeginAsync(null);
-        TxnOffsetCommitResponse committed = await client.AskAsync<TxnOffsetCommitRequest, TxnOffsetCommitResponse>(ApiKey.TxnOffsetCommit, 5, new TxnOffsetCommitRequest
-        {
-            TransactionalId = Id,
-            Group = "billing",
-            Producer = first.Id.Value,
-            Epoch = first.Epoch,
-            MemberId = string.Empty,
-            Topics = [new TxnOffsetCommitRequest.Topic { Name = "orders", Partitions = [new TxnOffsetCommitRequest.Partition { Index = 0, Offset = 1 }] }],
-        });
-        Assert.Equal(KafkaError.None, committed.Topics[0].Partitions[0].Error);
+        await SendPositionAsync(first, 1);
         Assert.Equal(0, await PositionAsync());
 
         await EndAsync(first, isCommit: true);
@@ -95,6 +87,44 @@ public sealed class NewestTransactionTests : IAsyncLifetime
 
         async Task<long> PositionAsync() => (await node.SendAsync("GET", "/v1/groups/billing")).Json.GetProperty("partitions").EnumerateArray()
             .Select(static partition => partition.TryGetProperty("committed", out JsonElement at) && at.ValueKind == JsonValueKind.Number ? at.GetInt64() : 0).Single();
+    }
+
+    /// <summary>Who takes a partition over must not begin before what the last owner may still commit.</summary>
+    [Fact]
+    public async Task A_position_is_not_told_as_stable_while_a_transaction_may_move_it()
+    {
+        await node.SendAsync("POST", "/v1/topics/orders/publish", """{"value":"a"}""");
+        ProducerIdentity first = await BeginAsync(null);
+        await SendPositionAsync(first, 1);
+
+        Assert.Equal((KafkaError.UnstableOffsetCommit, -1), await FetchAsync(isStable: true));
+        Assert.Equal((KafkaError.None, 0), await FetchAsync(isStable: false));
+
+        await EndAsync(first, isCommit: true);
+        (KafkaError Error, long Offset) told = default;
+        await Eventually.TrueAsync(async () => (told = await FetchAsync(isStable: true)).Error == KafkaError.None, "it is decided");
+        Assert.Equal(1, told.Offset);
+
+        async Task<(KafkaError Error, long Offset)> FetchAsync(bool isStable)
+        {
+            OffsetFetchRequest request = new() { Group = "billing", IsStable = isStable, Topics = [new OffsetFetchRequest.Topic { Name = "orders", Partitions = [0] }] };
+            OffsetFetchResponse.Partition stand = (await client.AskAsync<OffsetFetchRequest, OffsetFetchResponse>(ApiKey.OffsetFetch, 7, request)).Topics[0].Partitions[0];
+            return (stand.Error, stand.Offset);
+        }
+    }
+
+    private async Task SendPositionAsync(ProducerIdentity transaction, long offset)
+    {
+        TxnOffsetCommitResponse committed = await client.AskAsync<TxnOffsetCommitRequest, TxnOffsetCommitResponse>(ApiKey.TxnOffsetCommit, 5, new TxnOffsetCommitRequest
+        {
+            TransactionalId = Id,
+            Group = "billing",
+            Producer = transaction.Id.Value,
+            Epoch = transaction.Epoch,
+            MemberId = string.Empty,
+            Topics = [new TxnOffsetCommitRequest.Topic { Name = "orders", Partitions = [new TxnOffsetCommitRequest.Partition { Index = 0, Offset = offset }] }],
+        });
+        Assert.Equal(KafkaError.None, committed.Topics[0].Partitions[0].Error);
     }
 
     private async Task<ProducerIdentity> BeginAsync(ProducerIdentity? known)

@@ -17,6 +17,9 @@ internal readonly record struct PositionReply(Offset Committed, Offset Start, Of
     /// <summary>Why messages that the group gave up are not among the dead letters yet; empty when none waits for that.</summary>
     public string LettersRefused { get; init; } = string.Empty;
 
+    /// <summary>An open transaction may move it.</summary>
+    public bool IsUndecided { get; init; }
+
     public OperationReply ToReply()
     {
         ArrayBufferWriter<byte> to = new(48);
@@ -28,6 +31,7 @@ internal readonly record struct PositionReply(Offset Committed, Offset Start, Of
         to.WriteInt32(InFlight);
         byte[] refused = Encoding.UTF8.GetBytes(LettersRefused);
         to.WriteBlob(refused.AsSpan(0, Math.Min(refused.Length, MaxDetailBytes)));
+        to.WriteBoolean(IsUndecided);
         return OperationReply.Of(to.WrittenMemory);
     }
 
@@ -39,6 +43,7 @@ internal readonly record struct PositionReply(Offset Committed, Offset Start, Of
             new Offset(from.ReadInt64()), new Offset(from.ReadInt64()), new Offset(from.ReadInt64()), from.ReadInt64(), new UnixMillis(from.ReadInt64()), from.ReadInt32())
         {
             LettersRefused = Encoding.UTF8.GetString(from.ReadBlob(MaxDetailBytes)),
+            IsUndecided = from.ReadBoolean(),
         };
         return from.IsAtEnd ? reply : null;
     }

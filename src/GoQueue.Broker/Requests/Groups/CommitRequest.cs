@@ -11,4 +11,10 @@ public sealed record CommitRequest(string Group, MemberIdentity? Member, IReadOn
 
     /// <summary>The positions move when this transaction is committed.</summary>
     public ProducerIdentity? Transaction { get; init; }
+
+    /// <summary>
+    /// Refuses unless the quorum confirms afterwards that the member still has the partitions; the transaction has to be aborted then. For members that read by offset: a partition does not hear of
+    /// its next owner, and so fences nobody.
+    /// </summary>
+    public bool ConfirmsOwner { get; init; }
 }

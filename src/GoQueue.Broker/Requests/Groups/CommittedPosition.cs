@@ -7,4 +7,7 @@ public readonly record struct CommittedPosition(TopicPartition Partition, Offset
 {
     /// <summary>Where that is answered: as <see cref="GroupPartition.Done"/>.</summary>
     public Offset Done { get; init; }
+
+    /// <summary>Where that is answered: an open transaction may move it.</summary>
+    public bool IsUndecided { get; init; }
 }

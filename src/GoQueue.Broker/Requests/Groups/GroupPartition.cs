@@ -17,4 +17,7 @@ public sealed record GroupPartition(string Topic, TopicPartition Partition, stri
 
     /// <summary>Why messages that the group gave up are not among the dead letters yet; null when none waits for that. They stay in the partition and are tried again.</summary>
     public string? DeadLetterError { get; init; }
+
+    /// <summary>An open transaction may move the position.</summary>
+    public bool IsUndecided { get; init; }
 }
