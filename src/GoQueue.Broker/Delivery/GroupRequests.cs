@@ -27,6 +27,8 @@ internal sealed partial class GroupRequests(GroupMembership membership, IPartiti
 
     public ValueTask<Result<HeartbeatResult>> HeartbeatAsync(HeartbeatRequest request, CancellationToken cancellationToken) => membership.HeartbeatAsync(request, cancellationToken);
 
+    public ValueTask<Result<RoundNews>> StepAsync(string group, string member, RoundStep roundStep, CancellationToken cancellationToken) => membership.StepAsync(group, member, roundStep, cancellationToken);
+
     public ValueTask<Error> LeaveAsync(string group, string member, CancellationToken cancellationToken) => membership.LeaveAsync(group, member, cancellationToken);
 
     public ValueTask<Result<IReadOnlyList<GroupSummary>>> ListAsync(CancellationToken cancellationToken) => new(membership.List().ToArray());

@@ -1,3 +1,4 @@
+using GoQueue.Broker.Requests.Groups;
 using GoQueue.Core;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Groups;
@@ -37,6 +38,9 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
     /// <summary>Those who wait for the next proposal.</summary>
     private List<WaitingJoin> joins = [];
     private TimeSpan? rebalancingSince;
+
+    /// <summary>While its members assign.</summary>
+    private AssignmentRound? round;
 
     /// <summary>The newest state seen.</summary>
     public GroupImage Image { get; private set; } = image;
@@ -82,6 +86,8 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
             leaving.Remove(gone);
         }
 
+        round = now.IsAssignedByMembers ? round ?? new AssignmentRound(now.Id) : null;
+        round?.Follow(now.Members);
         released.RemoveWhere(partition => !now.OwnerOf(partition).IsRevoked);
         if (!now.IsRebalancing && rebalancingSince is { } began)
         {
@@ -137,6 +143,35 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
         return default;
     }
 
+    /// <summary>A step of a round, which is a heartbeat too. Codes: UnknownMember, FencedMember, GroupTypeMismatch, MessageTooLarge.</summary>
+    /// <param name="changed">Completed when the member need not wait any more; null when it does not.</param>
+    public Result<GroupAnswer> Step(GroupCall.Round call, TimeSpan time, TaskCompletionSource? changed)
+    {
+        if (Hear(new GroupCall.Heartbeat(call.Group, call.MetadataVersion, call.Member, 0, []), time) is { Code: not ErrorCode.None } gone)
+        {
+            return gone;
+        }
+
+        if (round is null)
+        {
+            return AssignedOtherwise();
+        }
+
+        if (!round.Take(call.Member, call.Step, time).TryGet(out RoundNews? news, out Error refused))
+        {
+            IsDue |= leaving.TryAdd(call.Member, "does not fit the protocols of the others");
+            return refused;
+        }
+
+        if (news.Outcome == RoundOutcome.Waiting && changed is not null)
+        {
+            round.Listen(changed);
+        }
+
+        IsDue |= round.IsDue;
+        return new GroupAnswer(call.Member, Image.Version) { News = news };
+    }
+
     /// <summary>Codes: UnknownMember, FencedMember (it is out already).</summary>
     public Error Leave(int number)
     {
@@ -166,6 +201,8 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
             session.Heard = time;
             session.RevokedSince = time;
         }
+
+        round?.Renew(time);
     }
 
     /// <summary>Notes whose time is over, and answers who waited to join for too long.</summary>
@@ -181,6 +218,11 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
             {
                 IsDue = true;
             }
+        }
+
+        foreach (int late in round?.Late(time) ?? [])
+        {
+            IsDue |= leaving.TryAdd(late, "did not take part in a rebalance in time");
         }
 
         joins.RemoveAll(join =>
@@ -207,8 +249,15 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
         List<WaitingJoin> staying = [];
         List<MemberImage> joined = [];
         int bytes = 0;
+        MemberImage? oldest = Image.Members.FirstOrDefault(member => !left.ContainsKey(member.Id.Number));
         foreach (WaitingJoin join in joins)
         {
+            if ((oldest ??= join.Member).IsAssignedByMembers != join.Member.IsAssignedByMembers)
+            {
+                Answer(join, AssignedOtherwise());
+                continue;
+            }
+
             bool isSame = Image.TryGetMember(join.Member.JoinId, out MemberImage? same);
             if (isSame && !left.ContainsKey(same!.Id.Number) && same.Topics.SequenceEqual(join.Member.Topics))
             {
@@ -245,7 +294,10 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
         }
 
         joins = staying;
-        return new GroupProposal(Image, new MembershipChange { Left = left, Joined = joined, Successors = successors, Released = new HashSet<TopicPartition>(released) }, taken);
+        MembershipChange change = new() { Left = left, Joined = joined, Successors = successors, Released = new HashSet<TopicPartition>(released) };
+        return round is { IsDue: true } && left.Count + joined.Count == 0 && !Image.IsPaused // its positions may be moving
+            ? new GroupProposal(Image, change with { Owners = round.Owners() }, taken) { Round = (round, round.Number) }
+            : new GroupProposal(Image, change, taken);
     }
 
     public void Decided(GroupProposal proposal, GroupImage after, TimeSpan time)
@@ -253,6 +305,11 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
         if (after.Version > Image.Version)
         {
             Follow(after, time);
+        }
+
+        if (proposal.Round is var (proposed, proposedAs))
+        {
+            proposed.Decided(proposedAs, after.Epoch, time);
         }
 
         for (int i = 0; i < proposal.Joins.Count; i++)
@@ -289,6 +346,8 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
         join.Complete(answer);
     }
 
+    private Error AssignedOtherwise() => new(ErrorCode.GroupTypeMismatch, $"in group {Image.Name} {(Image.IsAssignedByMembers ? "the members assign" : "the broker assigns")}; stop its members first, or use another name");
+
     /// <summary>Whether a member with an instance id has made room for its successor.</summary>
     private bool IsGone(MemberImage member, TimeSpan time) =>
         sessions.TryGetValue(member.Id.Number, out Session? session)
@@ -305,7 +364,3 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
             : default;
     }
 }
-
-/// <summary>What a group's coordinator is about to propose.</summary>
-/// <param name="Joins">In the order of the change's joined members.</param>
-internal sealed record GroupProposal(GroupImage Group, MembershipChange Change, IReadOnlyList<WaitingJoin> Joins);

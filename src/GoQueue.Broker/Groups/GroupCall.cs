@@ -1,4 +1,5 @@
 using System.Buffers;
+using GoQueue.Broker.Requests.Groups;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
 using GoQueue.Metadata.Groups;
@@ -18,6 +19,7 @@ internal abstract record GroupCall(GroupId Group, long MetadataVersion)
         Join = 1,
         Heartbeat = 2,
         Leave = 3,
+        Round = 4,
     }
 
     /// <param name="Member">Its number is not given yet.</param>
@@ -29,11 +31,13 @@ internal abstract record GroupCall(GroupId Group, long MetadataVersion)
 
     public sealed record Leave(GroupId Group, long MetadataVersion, int Member) : GroupCall(Group, MetadataVersion);
 
+    public sealed record Round(GroupId Group, long MetadataVersion, int Member, RoundStep Step) : GroupCall(Group, MetadataVersion);
+
     public SharedBuffer Encode()
     {
         ArrayBufferWriter<byte> to = new();
         to.WriteByte(Version);
-        to.WriteByte((byte)(this is Join ? Kind.Join : this is Heartbeat ? Kind.Heartbeat : Kind.Leave));
+        to.WriteByte((byte)(this switch { Join => Kind.Join, Heartbeat => Kind.Heartbeat, Leave => Kind.Leave, _ => Kind.Round }));
         to.WriteInt64(MetadataVersion);
         to.WriteGuid(Group.Value);
         switch (this)
@@ -53,16 +57,14 @@ internal abstract record GroupCall(GroupId Group, long MetadataVersion)
             case Heartbeat beat:
                 to.WriteInt32(beat.Member);
                 to.WriteInt32(beat.Epoch);
-                to.WriteInt32(beat.Released.Count);
-                foreach (TopicPartition partition in beat.Released)
-                {
-                    to.WriteGuid(partition.Topic.Value);
-                    to.WriteInt32(partition.Partition.Value);
-                }
-
+                to.WritePartitions(beat.Released);
                 break;
             case Leave leave:
                 to.WriteInt32(leave.Member);
+                break;
+            case Round round:
+                to.WriteInt32(round.Member);
+                to.WriteStep(round.Step);
                 break;
         }
 
@@ -85,8 +87,9 @@ internal abstract record GroupCall(GroupId Group, long MetadataVersion)
         GroupCall? call = kind switch
         {
             Kind.Join => ReadJoin(ref from, group, version),
-            Kind.Heartbeat => ReadHeartbeat(ref from, group, version),
+            Kind.Heartbeat => new Heartbeat(group, version, from.ReadInt32(), from.ReadInt32(), from.ReadPartitions(MaxReleased)),
             Kind.Leave => new Leave(group, version, from.ReadInt32()),
+            Kind.Round => (from.ReadInt32(), from.ReadStep()) is (int member, { } step) ? new Round(group, version, member, step) : null,
             _ => null,
         };
         return call is not null && from.IsAtEnd ? call : new Error(ErrorCode.MalformedRequest, $"a call to a group's coordinator of {bytes.Length} bytes cannot be read");
@@ -112,19 +115,6 @@ internal abstract record GroupCall(GroupId Group, long MetadataVersion)
 
         return new Join(group, version, member);
     }
-
-    private static Heartbeat ReadHeartbeat(ref FieldReader from, GroupId group, long version)
-    {
-        int member = from.ReadInt32();
-        int epoch = from.ReadInt32();
-        TopicPartition[] released = new TopicPartition[from.ReadCount(itemSize: 20, MaxReleased)];
-        for (int i = 0; i < released.Length; i++)
-        {
-            released[i] = new TopicPartition(new TopicId(from.ReadGuid()), new PartitionIndex(from.ReadInt32()));
-        }
-
-        return new Heartbeat(group, version, member, epoch, released);
-    }
 }
 
 /// <summary>The coordinator's answer when it did what was asked.</summary>
@@ -134,11 +124,19 @@ internal readonly record struct GroupAnswer(int Member, long MetadataVersion)
 {
     private const int Size = 12;
 
+    /// <summary>Of a step of a round; else null.</summary>
+    public RoundNews? News { get; init; }
+
     public SharedBuffer Encode()
     {
         ArrayBufferWriter<byte> to = new(Size);
         to.WriteInt32(Member);
         to.WriteInt64(MetadataVersion);
+        if (News is not null)
+        {
+            to.WriteNews(News);
+        }
+
         return SharedBuffer.CopyOf(to.WrittenSpan);
     }
 
@@ -146,7 +144,7 @@ internal readonly record struct GroupAnswer(int Member, long MetadataVersion)
     public static Result<GroupAnswer> Decode(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);
-        GroupAnswer answer = new(from.ReadInt32(), from.ReadNumber());
+        GroupAnswer answer = new(from.ReadInt32(), from.ReadNumber()) { News = from.IsAtEnd ? null : from.ReadNews() };
         return from.IsAtEnd ? answer : new Error(ErrorCode.Internal, $"the answer of a group's coordinator cannot be read: {bytes.Length} bytes");
     }
 }

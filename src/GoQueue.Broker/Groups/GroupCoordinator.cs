@@ -1,5 +1,6 @@
 using GoQueue.Broker.Controller;
 using GoQueue.Broker.Registration;
+using GoQueue.Broker.Requests.Groups;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
@@ -21,6 +22,9 @@ namespace GoQueue.Broker.Groups;
 /// </remarks>
 internal sealed class GroupCoordinator(NodeId self, GroupOptions options, BrokerEnvironment environment, IMetadataLog metadata, Coordinators coordinators, GroupWatches watches, ReplicaOptions replica)
 {
+    /// <summary>How long a step of a round waits for the other members: below the shortest session.</summary>
+    private static readonly TimeSpan LongestStep = MemberImage.MinSessionTimeout / 2;
+
     private readonly Lock gate = new();
     private readonly Signal woken = new();
     private readonly SortedDictionary<GroupId, CoordinatedGroup> groups = [];
@@ -37,6 +41,11 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
     public async ValueTask<Result<GroupAnswer>> HandleAsync(GroupCall call, CancellationToken cancellationToken)
     {
         await metadata.ReachAsync(call.MetadataVersion, options.CoordinatorWait, environment.Time, cancellationToken);
+        if (call is GroupCall.Round round)
+        {
+            return await StepAsync(round, cancellationToken);
+        }
+
         Task<Result<GroupAnswer>> joining;
         lock (gate)
         {
@@ -88,6 +97,38 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
             await images;
             await proposing;
             Close();
+        }
+    }
+
+    private async ValueTask<Result<GroupAnswer>> StepAsync(GroupCall.Round call, CancellationToken cancellationToken)
+    {
+        TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        Result<GroupAnswer> answer = Step(call, changed);
+        if (answer.IsOk && answer.Value.News?.Outcome == RoundOutcome.Waiting)
+        {
+            await changed.CompletedAsync(LongestStep, environment.Time, cancellationToken);
+            return Step(call, null);
+        }
+
+        return answer;
+    }
+
+    private Result<GroupAnswer> Step(GroupCall.Round call, TaskCompletionSource? changed)
+    {
+        lock (gate)
+        {
+            if (!FindHere(call.Group).TryGet(out CoordinatedGroup? group, out Error elsewhere))
+            {
+                return elsewhere;
+            }
+
+            Result<GroupAnswer> answer = group.Step(call, Now, changed);
+            if (group.IsDue)
+            {
+                woken.Wake();
+            }
+
+            return answer;
         }
     }
 

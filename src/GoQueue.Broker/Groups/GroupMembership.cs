@@ -79,6 +79,11 @@ public sealed partial class GroupMembership
             return new Error(ErrorCode.InvalidArgument, $"the id to join with has 1 to {JoinId.MaxLength} characters, not {request.JoinId.Length}");
         }
 
+        if (request.Topics.Count == 0 != request.IsAssignedByMembers)
+        {
+            return new Error(ErrorCode.InvalidArgument, $"a member reads 1 to {MemberImage.MaxTopics} topics, not {request.Topics.Count}");
+        }
+
         MemberImage member = new()
         {
             Id = default,

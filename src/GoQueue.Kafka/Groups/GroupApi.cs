@@ -12,7 +12,7 @@ namespace GoQueue.Kafka.Groups;
 
 /// <summary>
 /// Classic consumers as members of the broker's own groups, beside those of REST and gRPC. The group's epoch is their generation. What a member was told under a generation follows from the
-/// metadata: partitions that it got later, and those that it is to give back, make it join again.
+/// metadata: partitions that it got later, and those that it is to give back, make it join again. Groups whose members assign are passed to <see cref="RoundApi"/>.
 /// </summary>
 internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
 {
@@ -27,14 +27,25 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
 
     private const string Drawn = "joining-";
 
+    private readonly RoundApi rounds = new(broker);
+
     public async ValueTask JoinAsync(JoinGroupRequest request, Answer to, ClientNames names, IKafkaClient client, CancellationToken gone)
     {
         KafkaError error = names.Group(request.Group, AccessActions.Consume, out string group);
-        Subscription? subscription = request.ReadSubscription();
-        if (error == KafkaError.None && subscription is null)
+        if (error == KafkaError.None && request is { MemberId.Length: 0, InstanceId: null } && to.Version >= FirstWithMemberIds)
         {
-            error = KafkaError.InconsistentGroupProtocol; // Connect and others assign on the client's side
+            request.Write(to, KafkaError.MemberIdRequired, -1, $"{Drawn}{Guid.NewGuid():N}");
+            return;
         }
+
+        if (error == KafkaError.None && rounds.Takes(request, group))
+        {
+            await rounds.JoinAsync(request, isNew: request.MemberId.Length == 0 || request.MemberId.StartsWith(Drawn, StringComparison.Ordinal), group, to, client, gone);
+            return;
+        }
+
+        Subscription? subscription = request.ReadSubscription();
+        error = error == KafkaError.None && subscription is null ? KafkaError.InconsistentGroupProtocol : error;
 
         List<TopicImage> topics = [];
         foreach (string name in error == KafkaError.None ? subscription!.Value.Topics : [])
@@ -61,12 +72,6 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
 
         string[] subscribed = [.. topics.Select(static topic => topic.Name).Distinct().Order(StringComparer.Ordinal)];
         string member = request.MemberId;
-        if (member.Length == 0 && request.InstanceId is null && to.Version >= FirstWithMemberIds)
-        {
-            request.Write(to, KafkaError.MemberIdRequired, -1, $"{Drawn}{Guid.NewGuid():N}");
-            return;
-        }
-
         string? joinId = member.Length > 0 ? member : null;
         if (member.StartsWith(Drawn, StringComparison.Ordinal) && !TryFind(group, member, out _, out _))
         {
@@ -98,6 +103,12 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
     {
         KafkaError error = names.Group(request.Group, AccessActions.Consume, out string group);
         error = error == KafkaError.None ? await HearAsync(group, request.MemberId, request.Generation, null, gone) : error;
+        if (error == KafkaError.None && rounds.Takes(group))
+        {
+            await rounds.SyncAsync(request, group, to, names, gone);
+            return;
+        }
+
         IEnumerable<TopicPartition> assigned = error != KafkaError.None || !TryFind(group, request.MemberId, out GroupImage? image, out MemberImage? member)
             ? []
             : image.PartitionsOf(member.Id.Number).Assigned.Where(partition => image.OwnerOf(partition).Epoch <= request.Generation);
@@ -108,7 +119,11 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
     {
         KafkaError error = names.Group(request.Group, AccessActions.Consume, out string group);
         error = error == KafkaError.None ? await HearAsync(group, request.MemberId, request.Generation, null, gone) : error;
-        if (error == KafkaError.None && TryFind(group, request.MemberId, out GroupImage? image, out MemberImage? member))
+        if (error == KafkaError.None && rounds.Takes(group))
+        {
+            error = await rounds.CheckAsync(group, request.MemberId, request.Generation, gone);
+        }
+        else if (error == KafkaError.None && TryFind(group, request.MemberId, out GroupImage? image, out MemberImage? member))
         {
             MemberPartitions has = image.PartitionsOf(member.Id.Number);
             bool isTold = has.Revoked.Count == 0 && has.Assigned.All(partition => image.OwnerOf(partition).Epoch <= request.Generation);

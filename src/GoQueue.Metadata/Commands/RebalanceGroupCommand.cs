@@ -7,7 +7,7 @@ namespace GoQueue.Metadata.Commands;
 
 /// <summary>
 /// Members of a group come and go, and partitions change hands: everything that its coordinator settled while the last proposal was under way. Preconditions: the
-/// group is still at the version that this was based on, which also keeps apart two nodes that both believe to be the coordinator; the topics exist.
+/// group is still at the version that this was based on, which also keeps apart two nodes that both believe to be the coordinator; the topics exist. One that changes nothing raises the epoch.
 /// </summary>
 /// <param name="At">The proposer's clock.</param>
 /// <param name="Reason">Why partitions move, a sentence in ASCII; empty when this only goes on with an earlier rebalance.</param>
@@ -39,7 +39,6 @@ public sealed record RebalanceGroupCommand(
             && Joined.Count <= MaxItems
             && Topics.Count <= MaxItems
             && Topics.Sum(topic => (long)topic.Changes.Count) <= MaxItems
-            && Left.Count + Joined.Count + Topics.Count > 0
             && AreRising(Left.Prepend(0))
             && AreRising(Joined.Select(member => member.Id.Number).Prepend(0));
         if (!fits)

@@ -11,7 +11,7 @@ namespace GoQueue.Metadata.Encoding;
 internal static class GroupFields
 {
     private const int SmallestMember = 4 + 16 + 2 + 2 + 4 + 4;
-    private const int SmallestSubscription = 4 + 2;
+    private const int SmallestSubscription = 4;
     private const int SmallestTopic = 16 + 2 + 4 + 4;
 
     public static void WriteGroupId(this IBufferWriter<byte> to, GroupId id) => to.WriteGuid(id.Value);

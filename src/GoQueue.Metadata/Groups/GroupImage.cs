@@ -56,6 +56,9 @@ public sealed record GroupImage
     /// <summary>What the members read, in order of topic ids.</summary>
     public IReadOnlyList<GroupTopic> Topics { get; init; } = [];
 
+    /// <summary>Its members say who reads what, and <see cref="Assignor"/> does not count until they are gone.</summary>
+    public bool IsAssignedByMembers => Members is [{ IsAssignedByMembers: true }, ..];
+
     /// <summary>Some partition is on its way from one member to another, or waits for its first.</summary>
     public bool IsRebalancing => Index.IsRebalancing;
 

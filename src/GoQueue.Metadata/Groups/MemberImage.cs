@@ -23,7 +23,7 @@ public sealed record MemberImage
     /// <summary>For people: its address, and in brackets behind it the client that it runs.</summary>
     public required string ClientHost { get; init; }
 
-    /// <summary>Names and patterns (<see cref="TopicPattern"/>), in ordinal order. A topic that does not exist yet counts from its creation on.</summary>
+    /// <summary>Names and patterns (<see cref="TopicPattern"/>), in ordinal order. A topic that does not exist yet counts from its creation on. None where members assign.</summary>
     public required IReadOnlyList<string> Topics { get; init; }
 
     /// <summary>Without a heartbeat for so long it is out. Whole milliseconds.</summary>
@@ -31,6 +31,9 @@ public sealed record MemberImage
 
     /// <summary>The group epoch it joined with.</summary>
     public int Epoch { get; init; }
+
+    /// <summary>It gets its work from another member, not from the group's assignor.</summary>
+    public bool IsAssignedByMembers => Topics.Count == 0;
 
     /// <summary>What members read, each list once: most have the same as others.</summary>
     public static IEnumerable<IReadOnlyList<string>> SubscriptionsOf(IEnumerable<MemberImage> members) =>
@@ -44,7 +47,7 @@ public sealed record MemberImage
             return wrongInstance;
         }
 
-        if (Topics.Count is < 1 or > MaxTopics)
+        if (Topics.Count > MaxTopics)
         {
             return new Error(ErrorCode.InvalidArgument, $"a member reads 1 to {MaxTopics} topics, not {Topics.Count}");
         }

@@ -23,6 +23,11 @@ public interface IGroupRequests
     /// <summary>Keeps a member alive, confirms what it holds and tells what it is to have. Codes: UnknownGroup, UnknownMember, FencedMember.</summary>
     ValueTask<Result<HeartbeatResult>> HeartbeatAsync(HeartbeatRequest request, CancellationToken cancellationToken);
 
+    /// <summary>
+    /// Keeps a member alive where members assign, and takes what it says to the others; waits for them for a moment. Codes: UnknownGroup, UnknownMember, FencedMember, GroupTypeMismatch, MessageTooLarge.
+    /// </summary>
+    ValueTask<Result<RoundNews>> StepAsync(string group, string member, RoundStep roundStep, CancellationToken cancellationToken);
+
     /// <summary>None when done. Codes: UnknownGroup, UnknownMember.</summary>
     ValueTask<Error> LeaveAsync(string group, string member, CancellationToken cancellationToken);
 

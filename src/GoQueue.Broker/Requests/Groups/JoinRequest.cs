@@ -2,7 +2,7 @@ using GoQueue.Metadata.Groups;
 
 namespace GoQueue.Broker.Requests.Groups;
 
-/// <param name="Topics">At least one.</param>
+/// <param name="Topics">At least one, unless members assign.</param>
 /// <param name="Type">Exclusive or shared; of an existing group the same.</param>
 /// <param name="SessionTimeout">Without a heartbeat for so long the member is out; null: 30 s. 1 s to 30 min.</param>
 /// <param name="InstanceId">Of a static member, which gets its partitions back when it returns in time; null: none.</param>
@@ -17,6 +17,9 @@ public sealed record JoinRequest(string Group, IReadOnlyList<string> Topics, Gro
 
     /// <summary>Name and version of the client, such as <c>librdkafka/2.8.0</c>; shown to operators. Empty when it does not say.</summary>
     public string Client { get; init; } = string.Empty;
+
+    /// <summary>It names no topics, and gets its work by <see cref="IGroupRequests.StepAsync"/>. All members of a group do so, or none.</summary>
+    public bool IsAssignedByMembers { get; init; }
 
     /// <summary>Of a new group.</summary>
     public Assignor Assignor { get; init; } = Assignor.Sticky;

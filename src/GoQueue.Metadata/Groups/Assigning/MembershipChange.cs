@@ -18,4 +18,7 @@ public sealed record MembershipChange
 
     /// <summary>Revoked partitions that their owners gave back.</summary>
     public IReadOnlySet<TopicPartition> Released { get; init; } = new HashSet<TopicPartition>();
+
+    /// <summary>Where members assign: who gets which partition. Raises the epoch even when nothing moves; null for no such step.</summary>
+    public IReadOnlyDictionary<TopicPartition, int>? Owners { get; init; }
 }

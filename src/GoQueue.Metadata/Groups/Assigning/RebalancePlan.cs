@@ -32,6 +32,11 @@ public sealed class RebalancePlan
     /// <param name="at">Stands in the group as the time of the rebalance.</param>
     public static RebalanceGroupCommand? Next(MetadataImage image, GroupImage group, MembershipChange change, UnixMillis at)
     {
+        if (group.Members.Where(member => !change.Left.ContainsKey(member.Id.Number)).Concat(change.Joined).FirstOrDefault() is { IsAssignedByMembers: true })
+        {
+            return ChosenOwners.Next(image, group, change, at);
+        }
+
         RebalancePlan plan = new(image, group, change);
         List<TopicAssignment> assignments = plan.Assignments();
         if (change.Left.Count + change.Joined.Count + assignments.Count == 0)

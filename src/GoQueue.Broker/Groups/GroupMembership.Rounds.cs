@@ -1,0 +1,43 @@
+using System.Text;
+using GoQueue.Broker.Controller;
+using GoQueue.Broker.Requests.Groups;
+using GoQueue.Core;
+
+namespace GoQueue.Broker.Groups;
+
+/// <content>Groups whose members assign.</content>
+public sealed partial class GroupMembership
+{
+    /// <summary>As <see cref="IGroupRequests.StepAsync"/>.</summary>
+    public async ValueTask<Result<RoundNews>> StepAsync(string group, string member, RoundStep step, CancellationToken cancellationToken)
+    {
+        if (Refuse(step) is { } wrong)
+        {
+            return wrong;
+        }
+
+        if (!(await FindMemberAsync(group, new MemberIdentity(member, 0), cancellationToken)).TryGet(out GroupMember known, out Error error)
+            || !(await calls.AskAsync(group, new GroupCall.Round(known.Group.Id, metadata.Image.Version, known.Member.Id.Number, step), cancellationToken)).TryGet(out GroupAnswer answer, out error))
+        {
+            return error;
+        }
+
+        await metadata.ReachAsync(answer.MetadataVersion, options.CoordinatorWait, environment.Time, cancellationToken); // so that its commits here find it the owner
+        return answer.News is { } news ? news : new Error(ErrorCode.Internal, $"the coordinator of group {group} answered something else than a round");
+    }
+
+    private static Error? Refuse(RoundStep step)
+    {
+        (string family, IReadOnlyList<RoundPart> parts) = step switch
+        {
+            RoundStep.Offer offer => (offer.Family, offer.Protocols),
+            RoundStep.Sync sync => (string.Empty, sync.Shares),
+            _ => (string.Empty, []),
+        };
+        return !parts.Select(static part => part.Name).Append(family).All(static name => name.Length <= RoundStep.MaxNameLength && Ascii.IsValid(name))
+                ? new Error(ErrorCode.GroupTypeMismatch, $"protocols and members have names of up to {RoundStep.MaxNameLength} ASCII characters")
+            : parts.Count > RoundStep.MaxParts || parts.Sum(static part => (long)part.Partitions.Count) > RoundStep.MaxParts || parts.Sum(static part => (long)part.Bytes) > RoundStep.MaxBytes
+                ? new Error(ErrorCode.MessageTooLarge, $"an offer or an assignment has {RoundStep.MaxBytes} bytes, and {RoundStep.MaxParts} members and partitions at most")
+            : null;
+    }
+}

@@ -1,0 +1,87 @@
+using GoQueue.Broker.Requests.Groups;
+using GoQueue.Core;
+using GoQueue.Kafka.Protocol;
+using GoQueue.Kafka.Serving;
+using GoQueue.Metadata.Groups;
+
+namespace GoQueue.Kafka.Groups;
+
+/// <summary>Classic groups in which one of the members assigns, as in Kafka: workers of Connect, Streams, and consumers with an assignor of their own. What they tell each other passes as it is.</summary>
+internal sealed class RoundApi(IKafkaBroker broker)
+{
+    /// <summary>Members that are there have settled who assigns; else the broker does, if it can do what the client likes best.</summary>
+    public bool Takes(JoinGroupRequest request, string group) => request.ProtocolType != Subscription.ProtocolType
+        || (broker.Image.TryGetGroup(group, out GroupImage? known) && known.Members.Count > 0
+            ? known.IsAssignedByMembers || !request.Offers.Any(static offer => Subscription.IsBuiltIn(offer.Name))
+            : request.Offers is [{ } first, ..] && !Subscription.IsBuiltIn(first.Name));
+
+    public bool Takes(string group) => broker.Image.TryGetGroup(group, out GroupImage? known) && known.IsAssignedByMembers;
+
+    /// <param name="isNew">The client is no member yet, or does not know that it is.</param>
+    public async ValueTask JoinAsync(JoinGroupRequest request, bool isNew, string group, Answer to, IKafkaClient client, CancellationToken gone)
+    {
+        (KafkaError error, string member) = (KafkaError.None, request.MemberId);
+        if (isNew)
+        {
+            JoinRequest join = new(group, [], GroupType.Exclusive, TimeSpan.FromMilliseconds(request.SessionMillis), request.InstanceId, client.Address)
+            {
+                Client = client.Software,
+                JoinId = member.Length > 0 ? member : null,
+                IsAssignedByMembers = true,
+            };
+            (error, member) = (await broker.Groups.JoinAsync(join, gone)).TryGet(out Membership? joined, out Error refused) ? (KafkaError.None, joined.Member) : (refused.Code.ToGroupError(), member);
+        }
+
+        RoundStep.Offer offer = new(
+            Guid.NewGuid(), request.ProtocolType, Array.ConvertAll(request.Offers, static one => new RoundPart(one.Name, one.Metadata)), TimeSpan.FromMilliseconds(Math.Max(request.RebalanceMillis, request.SessionMillis)));
+        (error, RoundNews? news) = error == KafkaError.None ? await SayAsync(group, member, offer, gone) : (error, null);
+        if (news is null)
+        {
+            request.Write(to, error, -1, member);
+            return;
+        }
+
+        broker.Image.TryGetGroup(group, out GroupImage? image);
+        new JoinGroupResponse
+        {
+            Generation = news.Generation,
+            ProtocolType = request.ProtocolType,
+            Protocol = news.Protocol,
+            Leader = news.Leader,
+            MemberId = member,
+            Members = [.. news.Parts.Select(part => new JoinGroupResponse.Member { Id = part.Name, InstanceId = InstanceOf(image, part.Name), Metadata = part.Data })],
+        }.Write(to);
+    }
+
+    public async ValueTask SyncAsync(SyncGroupRequest request, string group, Answer to, ClientNames names, CancellationToken gone)
+    {
+        RoundPart[] shares = Array.ConvertAll(request.Assignments, one => new RoundPart(one.MemberId, one.Partitions) { Partitions = Assignment.PartitionsIn(one.Partitions, names) });
+        (KafkaError error, RoundNews? news) = await SayAsync(group, request.MemberId, new RoundStep.Sync(request.Generation, shares), gone);
+        new SyncGroupResponse { Error = error, ProtocolType = request.ProtocolType, Protocol = request.Protocol, Partitions = news?.Parts is [{ } own] ? own.Data : [] }.Write(to);
+    }
+
+    public async ValueTask<KafkaError> CheckAsync(string group, string member, int generation, CancellationToken gone) => (await SayAsync(group, member, new RoundStep.Check(generation), gone)).Error;
+
+    /// <summary>Until nobody is waited for any more. No news with an error.</summary>
+    private async ValueTask<(KafkaError Error, RoundNews? News)> SayAsync(string group, string member, RoundStep step, CancellationToken gone)
+    {
+        while (!broker.Stopping.IsCancellationRequested)
+        {
+            if (!(await broker.Groups.StepAsync(group, member, step, gone)).TryGet(out RoundNews? news, out Error refused))
+            {
+                return (refused.Code == ErrorCode.FencedMember ? KafkaError.UnknownMemberId : refused.Code.ToGroupError(), null); // it is out, and begins anew
+            }
+
+            if (news.Outcome != RoundOutcome.Waiting)
+            {
+                return news.Outcome == RoundOutcome.Done ? (KafkaError.None, news) : (KafkaError.RebalanceInProgress, null);
+            }
+
+            gone.ThrowIfCancellationRequested();
+        }
+
+        return (KafkaError.NotCoordinator, null);
+    }
+
+    private static string? InstanceOf(GroupImage? group, string member) => group is not null && group.FindMember(member).TryGet(out MemberImage? known, out _) ? known.InstanceId : null;
+}
