@@ -2,6 +2,8 @@ using System.Buffers.Binary;
 using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using System.Runtime.Intrinsics;
+using System.Runtime.Intrinsics.X86;
 
 namespace GoQueue.Core;
 
@@ -9,12 +11,18 @@ namespace GoQueue.Core;
 /// <remarks>
 /// The instruction takes three cycles but a processor starts one every cycle, so long inputs are read in three lanes at once and the three
 /// results joined by a table (M. Adler's method). Measured against the single loop, best of 60 runs: 10.4 to 18.7 GB/s at 64 KiB, 11.3 to 16.6
-/// at 4 KiB, equal below.
+/// at 4 KiB, equal below. Processors that multiply 512 bits without carry fold long inputs instead, in one pass, which also suits data that is not in their caches.
 /// </remarks>
 public static class Crc32C
 {
     private const int LaneBytes = 1024;
     private const int LaneWords = LaneBytes / sizeof(ulong);
+
+    private const int FoldBytes = 256;
+    private const uint ReflectedPolynomial = 0x82F63B78;
+
+    /// <summary>What moves the two halves of 128 bits by <see cref="FoldBytes"/> towards the end of the input.</summary>
+    private static readonly Vector512<ulong> PastFold = Vector512.Create(Vector128.Create(PowerOfX((FoldBytes * 8) + 31), PowerOfX((FoldBytes * 8) - 33)));
 
     /// <summary>What <see cref="LaneBytes"/> zero bytes turn a checksum into, by the value of each of its four bytes.</summary>
     private static readonly uint[] PastLane = BuildPastLane();
@@ -26,6 +34,12 @@ public static class Crc32C
     public static uint Append(uint checksum, ReadOnlySpan<byte> data)
     {
         uint crc = ~checksum;
+        if (Pclmulqdq.V512.IsSupported && data.Length >= 4 * FoldBytes)
+        {
+            crc = AppendFolded(crc, MemoryMarshal.Cast<byte, Vector512<ulong>>(data[..(data.Length / FoldBytes * FoldBytes)]));
+            data = data[(data.Length / FoldBytes * FoldBytes)..];
+        }
+
         while (data.Length >= 3 * LaneBytes && BitConverter.IsLittleEndian)
         {
             crc = AppendThreeLanes(crc, data);
@@ -44,6 +58,43 @@ public static class Crc32C
         }
 
         return ~crc;
+    }
+
+    /// <summary>Adds each 256 bytes to the next without changing the checksum, until the last are left.</summary>
+    private static uint AppendFolded(uint crc, ReadOnlySpan<Vector512<ulong>> data)
+    {
+        (Vector512<ulong> a, Vector512<ulong> b, Vector512<ulong> c, Vector512<ulong> d) = (data[0] ^ Vector512.CreateScalar((ulong)crc), data[1], data[2], data[3]);
+        Vector512<ulong> by = PastFold;
+        for (data = data[4..]; data.Length >= 4; data = data[4..])
+        {
+            a = Fold(a, by) ^ data[0];
+            b = Fold(b, by) ^ data[1];
+            c = Fold(c, by) ^ data[2];
+            d = Fold(d, by) ^ data[3];
+        }
+
+        crc = 0;
+        foreach (ulong word in MemoryMarshal.Cast<Vector512<ulong>, ulong>([a, b, c, d]))
+        {
+            crc = BitOperations.Crc32C(crc, word);
+        }
+
+        return crc;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static Vector512<ulong> Fold(Vector512<ulong> sum, Vector512<ulong> by) => Pclmulqdq.V512.CarrylessMultiply(sum, by, 0x00) ^ Pclmulqdq.V512.CarrylessMultiply(sum, by, 0x11);
+
+    /// <summary>Modulo the polynomial, with its bits reflected.</summary>
+    private static ulong PowerOfX(int exponent)
+    {
+        uint power = 1u << 31;
+        for (int i = 0; i < exponent; i++)
+        {
+            power = (power >> 1) ^ ((power & 1) * ReflectedPolynomial);
+        }
+
+        return power;
     }
 
     private static uint AppendThreeLanes(uint crc, ReadOnlySpan<byte> data)
