@@ -42,11 +42,17 @@ public sealed partial class PartitionLog
 
         CheckSequence(EndOffset, mayHaveGaps: false);
         Append(now);
+        foreach (SharedBuffer batch in batches)
+        {
+            RecordBatchHeader header = new(batch.Span);
+            cache.Add(header.BaseOffset, header.NextOffset, batch);
+        }
     }
 
     /// <summary>
     /// Appends what a leader sent: whole batches one after the other, stamped by leaders, from <see cref="EndOffset"/> on. Gaps are those of a leader's
-    /// compaction. E5: epochs noted at the end of this log without a record give way to what the batches say. Takes its own references.
+    /// compaction. E5: epochs noted at the end of this log without a record give way to what the batches say. Nobody reads at a follower, so its tail cache is
+    /// empty, and the buffer is free for the next answer.
     /// </summary>
     /// <param name="run">Checked by the caller: structure, checksums, offsets and epochs that do not go back.</param>
     /// <param name="now">Wall-clock time, for rolling by age.</param>
@@ -76,6 +82,7 @@ public sealed partial class PartitionLog
             NoteGaps(expected);
         }
 
+        cache.DropBelow(EndOffset);
         Append(now);
     }
 
@@ -266,7 +273,6 @@ public sealed partial class PartitionLog
             active.Index(header, position, ref bytesSinceIndexEntry, options.IndexIntervalBytes);
             position += batch.Length;
             end = header.NextOffset;
-            cache.Add(header.BaseOffset, end, batch);
         }
 
         unflushedBytes += bytes;

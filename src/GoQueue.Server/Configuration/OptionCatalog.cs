@@ -171,7 +171,7 @@ internal static class OptionCatalog
         "Written and flushed as one group. Larger groups flush more efficiently and wait longer.");
 
     public static readonly Option<long> StorageTailCache = OptionKinds.Bytes("storage.tail-cache", "8MiB", "0", "4GiB",
-        "Most of the newest batches kept in memory for readers, for each partition; 0 reads everything from the disk. All partitions together take no more than a share of the node's memory, however many they are.");
+        "Most of the newest batches kept in memory for readers, for each partition that the node leads; 0 reads everything from the disk. All partitions together take no more than a share of the node's memory, however many they are.");
 
     public static readonly Option<int> StorageCommitterThreads = OptionKinds.Number("storage.committer-threads", 0, 0, 64, "threads",
         "Threads that write and flush partitions; 0 means four for each processor, 16 at least. As many flushes overlap, and the disk ends them together.");

@@ -45,7 +45,7 @@ internal sealed class TailCache : IYieldingCache
     }
 
     /// <summary>Adds the next batch and takes its own reference.</summary>
-    public void Add(Offset baseOffset, Offset next, BufferSlice batch)
+    public void Add(Offset baseOffset, Offset next, SharedBuffer batch)
     {
         if (Volatile.Read(ref maxBytes) == 0)
         {
@@ -57,7 +57,7 @@ internal sealed class TailCache : IYieldingCache
             Invariant.Check(count == 0 || At(count - 1).Next <= baseOffset, "the tail cache grows at its end");
             while (count > 0 && At(count - 1).Next < baseOffset)
             {
-                DropLast(); // behind a gap, which only a replica of a compacted log has, the cache starts anew
+                DropLast(); // behind a gap, as after a write that failed half-way, the cache starts anew
             }
 
             if (count == ring.Length)
@@ -65,8 +65,8 @@ internal sealed class TailCache : IYieldingCache
                 Grow();
             }
 
-            memory.Count(MemoryOf(batch, count == 0 ? null : At(count - 1).Batch.Buffer));
-            ring[(head + count) & (ring.Length - 1)] = new Entry(baseOffset, next, batch with { Buffer = batch.Buffer.Retain() });
+            memory.Count(SizeOf(batch));
+            ring[(head + count) & (ring.Length - 1)] = new Entry(baseOffset, next, batch.Retain());
             count++;
             bytes += SizeOf(batch);
             hasGrown = true;
@@ -104,9 +104,8 @@ internal sealed class TailCache : IYieldingCache
             BufferSlice[] slices = new BufferSlice[last - first];
             for (int index = first; index < last; index++)
             {
-                BufferSlice batch = At(index).Batch;
-                batch.Buffer.Retain();
-                slices[index - first] = batch;
+                SharedBuffer batch = At(index).Batch;
+                slices[index - first] = new BufferSlice(batch.Retain(), 0, batch.Length);
                 next = At(index).Next;
             }
 
@@ -169,23 +168,18 @@ internal sealed class TailCache : IYieldingCache
     {
         int first = head;
         head = (head + 1) & (ring.Length - 1);
-        Drop(first, neighbour: head);
+        Drop(first);
     }
 
-    private void DropLast()
-    {
-        int last = (head + count - 1) & (ring.Length - 1);
-        Drop(last, neighbour: (last - 1) & (ring.Length - 1));
-    }
+    private void DropLast() => Drop((head + count - 1) & (ring.Length - 1));
 
     /// <param name="slot">At one end of what is held.</param>
-    /// <param name="neighbour">The slot beside it, if it is not the only one.</param>
-    private void Drop(int slot, int neighbour)
+    private void Drop(int slot)
     {
-        BufferSlice batch = ring[slot].Batch;
-        memory.Count(-MemoryOf(batch, count == 1 ? null : ring[neighbour].Batch.Buffer));
+        SharedBuffer batch = ring[slot].Batch;
+        memory.Count(-SizeOf(batch));
         bytes -= SizeOf(batch);
-        batch.Buffer.Release();
+        batch.Release();
         ring[slot] = default;
         if (--count == 0)
         {
@@ -195,11 +189,8 @@ internal sealed class TailCache : IYieldingCache
         }
     }
 
-    /// <summary>A buffer has up to twice the room that its batch needs. One that others share, of this log or another, is not counted to each of them.</summary>
-    private static long SizeOf(BufferSlice batch) => EntryOverhead + (batch.Length == batch.Buffer.Length ? batch.Buffer.Capacity : batch.Length);
-
-    /// <summary>Batches that a leader sent together lie in one buffer, which counts once.</summary>
-    private static long MemoryOf(BufferSlice batch, SharedBuffer? neighbour) => EntryOverhead + (batch.Buffer == neighbour ? 0 : batch.Buffer.Capacity);
+    /// <summary>A buffer has up to twice the room that its batch needs.</summary>
+    private static long SizeOf(SharedBuffer batch) => EntryOverhead + batch.Capacity;
 
     private void Grow()
     {
@@ -235,5 +226,5 @@ internal sealed class TailCache : IYieldingCache
 
     private ref Entry At(int index) => ref ring[(head + index) & (ring.Length - 1)];
 
-    private readonly record struct Entry(Offset Base, Offset Next, BufferSlice Batch);
+    private readonly record struct Entry(Offset Base, Offset Next, SharedBuffer Batch);
 }
