@@ -6,15 +6,15 @@ using GoQueue.Core.Records;
 namespace GoQueue.Partitions.MessageIds;
 
 /// <summary>
-/// The newest message ids, in the order of the log, to be found by their hash. 32 bytes each and 8 for the way to them; nothing is allocated for one id. Those that came last can be taken back, and the
-/// oldest leave first.
+/// The newest message ids, in the order of the log, to be found by their hash. 32 bytes each and 8 for the way to them, which is made when somebody asks: followers do not. Nothing is allocated for
+/// one id. Those that came last can be taken back, and the oldest leave first.
 /// </summary>
 internal sealed class IdTable
 {
     private const int SmallestCapacity = 64;
 
-    /// <summary>Beyond so many, room is made in steps: they are sealed soon.</summary>
-    private const int LargeCapacity = MessageIdPart.MaxInMemory;
+    /// <summary>For those that are sealed together, and a group that runs ahead of them. Reached in one step from a tenth of it: each large array that is left behind stays in the memory.</summary>
+    private const int FullCapacity = MessageIdPart.MaxInMemory * 4 / 3;
 
     /// <summary>Of seals that are written. Their arrays are large, and holes of that size stay in the memory.</summary>
     private const int MaxSpare = 4;
@@ -29,6 +29,9 @@ internal sealed class IdTable
     /// </summary>
     private uint[] slots = [];
 
+    /// <summary>So many of the first entries are in the slots.</summary>
+    private int indexed;
+
     /// <summary>Snapshots that are to be written from the entries: those are not moved meanwhile.</summary>
     private int readers;
 
@@ -37,16 +40,13 @@ internal sealed class IdTable
     /// <summary>In the order of the log.</summary>
     public ReadOnlySpan<Entry> Entries => entries.AsSpan(0, Count);
 
-    /// <summary>Ids that it has room for.</summary>
-    public int Capacity => entries.Length;
-
-    /// <summary>An empty one that will hold as many as the last one: growing step by step would leave holes of all sizes in the heap.</summary>
-    public static IdTable Rent(int capacity)
+    /// <summary>An empty one, for a partition that has filled the last.</summary>
+    public static IdTable Rent()
     {
         if (!Spare.TryTake(out IdTable? table))
         {
             table = new IdTable();
-            table.Resize(capacity);
+            table.Resize(FullCapacity);
         }
 
         return table;
@@ -57,8 +57,12 @@ internal sealed class IdTable
     {
         if (Volatile.Read(ref table.readers) == 0 && Spare.Count < MaxSpare)
         {
-            table.Count = 0;
-            Array.Clear(table.slots);
+            if (table.indexed > 0)
+            {
+                Array.Clear(table.slots);
+            }
+
+            (table.Count, table.indexed) = (0, 0);
             Spare.Add(table);
         }
     }
@@ -77,11 +81,10 @@ internal sealed class IdTable
     {
         if (Count == entries.Length)
         {
-            Resize(Math.Max(SmallestCapacity, Count < LargeCapacity ? Count * 2 : Count + (LargeCapacity / 4)));
+            Resize(Count < FullCapacity / 10 ? Math.Max(SmallestCapacity, Count * 2) : Math.Max(FullCapacity, Count + (Count / 2)));
         }
 
         entries[Count++] = new Entry(key, offset, timestamp);
-        Enter(key.Second, Count);
     }
 
     /// <summary><see cref="Find"/> is asked for each of them soon.</summary>
@@ -89,6 +92,7 @@ internal sealed class IdTable
     {
         if (Count > 0)
         {
+            Index();
             foreach (ref readonly IdHash id in ids)
             {
                 ProcessorCache.Prefetch(ref slots[SlotOf(id.Low)]);
@@ -102,6 +106,7 @@ internal sealed class IdTable
         int found = 0;
         if (Count > 0)
         {
+            Index();
             uint[] way = slots;
             uint places = (uint)way.Length - 1;
             uint tag = TagOf(id.Low);
@@ -129,10 +134,11 @@ internal sealed class IdTable
     /// <summary>Takes back those that came last.</summary>
     public void CutTo(int count)
     {
-        for (; Count > count; Count--)
+        Count = Math.Min(Count, count);
+        for (; indexed > count; indexed--)
         {
-            int at = SlotOf(entries[Count - 1].Key.Second);
-            while ((int)(slots[at] & (uint)(slots.Length - 1)) != Count)
+            int at = SlotOf(entries[indexed - 1].Key.Second);
+            while ((int)(slots[at] & (uint)(slots.Length - 1)) != indexed)
             {
                 at = (at + 1) & (slots.Length - 1);
             }
@@ -156,36 +162,28 @@ internal sealed class IdTable
 
     private void Resize(int capacity)
     {
-        int slotCount = capacity == 0 ? 0 : (int)BitOperations.RoundUpToPowerOf2((uint)(capacity + (capacity / 2)));
-        if (capacity != entries.Length)
-        {
-            Array.Resize(ref entries, capacity);
-        }
-
-        if (slotCount == slots.Length)
-        {
-            Array.Clear(slots);
-        }
-        else
-        {
-            slots = new uint[slotCount];
-        }
-
-        for (int i = 0; i < Count; i++)
-        {
-            Enter(entries[i].Key.Second, i + 1);
-        }
+        Array.Resize(ref entries, capacity);
+        (slots, indexed) = ([], 0);
     }
 
-    private void Enter(long hash, int place)
+    private void Index()
     {
-        int at = SlotOf(hash);
-        while (slots[at] != 0)
+        if (slots.Length == 0)
         {
-            at = (at + 1) & (slots.Length - 1);
+            slots = new uint[BitOperations.RoundUpToPowerOf2((uint)(entries.Length + (entries.Length / 2)))];
         }
 
-        slots[at] = (TagOf(hash) & ~(uint)(slots.Length - 1)) | (uint)place; // there are more slots than places
+        while (indexed < Count)
+        {
+            long hash = entries[indexed++].Key.Second;
+            int at = SlotOf(hash);
+            while (slots[at] != 0)
+            {
+                at = (at + 1) & (slots.Length - 1);
+            }
+
+            slots[at] = (TagOf(hash) & ~(uint)(slots.Length - 1)) | (uint)indexed; // there are more slots than places
+        }
     }
 
     private int SlotOf(long hash) => (int)hash & (slots.Length - 1);

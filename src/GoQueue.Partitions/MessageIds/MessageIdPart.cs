@@ -24,7 +24,7 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
 
     /// <summary>
     /// So many ids in memory are sealed: part of the format, because every replica seals the same ones. With those of the batch that reaches it they are nearly always less than 2^16, which is what the arrays are
-    /// made for that they are kept and sorted in.
+    /// made for that they are sorted in.
     /// </summary>
     public const int MaxInMemory = 60_000;
 
@@ -161,7 +161,7 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
 
             seals(to);
             to.WriteInt32(ids.Length);
-            Span<byte> bytes = to.GetSpan(ids.Length * EntryBytes);
+            Span<byte> bytes = to.GetSpan((ids.Length < MaxInMemory / 10 ? ids.Length : Math.Max(ids.Length, MaxInMemory + 1000)) * EntryBytes); // a buffer that is kept grows once
             foreach (ref readonly IdTable.Entry id in ids.Span)
             {
                 BinaryPrimitives.WriteInt64BigEndian(bytes, id.Key.First);
@@ -214,7 +214,7 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
     private void SealNewest()
     {
         IdTable full = newest;
-        newest = IdTable.Rent(full.Capacity);
+        newest = IdTable.Rent();
         foreach (ref readonly IdTable.Entry ahead in full.Entries[appended..])
         {
             newest.Add(ahead.Key, ahead.Offset, ahead.Timestamp);
