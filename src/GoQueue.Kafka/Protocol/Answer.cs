@@ -15,8 +15,11 @@ internal sealed class Answer : IDisposable
     private const int SizeBytes = 4;
     private const int UsualBytes = 512;
 
-    /// <summary>Records are given to the connection in pieces: copied at once they would take as much memory once more until the client has taken them, and a slow one would be given up within them.</summary>
-    private const int PieceBytes = 128 << 10;
+    /// <summary>Records are given to the connection in pieces: a slow client would be given up within all of them.</summary>
+    private const int PieceBytes = 512 << 10;
+
+    /// <summary>Shorter runs of records are copied together, which costs less than a call of the system for each.</summary>
+    private const int SmallestPieceBytes = 32 << 10;
 
     private readonly PooledBytes bytes = new(UsualBytes);
     private readonly List<(int At, BufferSlice Slice)> stored = [];
@@ -213,6 +216,12 @@ internal sealed class Answer : IDisposable
         {
             to.Write(bytes.Span[sent..at]);
             sent = at;
+            if (slice.Length < SmallestPieceBytes && to.UnflushedBytes < PieceBytes)
+            {
+                to.Write(slice.Span);
+                continue;
+            }
+
             for (ReadOnlyMemory<byte> left = slice.Memory; !left.IsEmpty; left = left[Math.Min(PieceBytes, left.Length)..])
             {
                 patience.Change(longest, Timeout.InfiniteTimeSpan);

@@ -1,4 +1,6 @@
 using System.Diagnostics.Metrics;
+using System.IO.Pipelines;
+using System.Net.Sockets;
 using GoQueue.Kafka.Serving;
 using GoQueue.Server.Access;
 using GoQueue.Server.Configuration;
@@ -38,6 +40,36 @@ internal sealed class KafkaDoor(KafkaPorts ports, AccessGate gate, AccessDoor ac
 
         KafkaCaller caller = new(connection, gate, access, authentication, quotas, scopes);
         await caller.KnowByCertificateAsync();
-        await listener.ServeAsync(connection.Transport, caller, connection.ConnectionClosed);
+        if (mark.IsEncrypted || StreamOf(connection) is not { } socket)
+        {
+            await listener.ServeAsync(connection.Transport, caller, connection.ConnectionClosed);
+            return;
+        }
+
+        // Answers go to the socket as they are. Kestrel's pipe would copy all records, and hand each piece to another thread.
+        PipeWriter direct = PipeWriter.Create(socket, new StreamPipeWriterOptions(minimumBufferSize: 64 << 10));
+        try
+        {
+            await listener.ServeAsync(new Ends(connection.Transport.Input, direct), caller, connection.ConnectionClosed);
+        }
+        finally
+        {
+            await direct.CompleteAsync(new ConnectionAbortedException()); // what is left of an answer is not sent
+        }
     }
+
+    /// <summary>Null when the connection has ended.</summary>
+    private static NetworkStream? StreamOf(ConnectionContext connection)
+    {
+        try
+        {
+            return connection.Features.Get<IConnectionSocketFeature>()?.Socket is { } socket ? new NetworkStream(socket, ownsSocket: false) : null;
+        }
+        catch (Exception gone) when (gone is IOException or ObjectDisposedException)
+        {
+            return null;
+        }
+    }
+
+    private sealed record Ends(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 }
