@@ -18,7 +18,10 @@ internal sealed partial class RaftCore
     /// <summary>The members by which entries are decided: the newest, from the moment that they are in the log (paper section 6).</summary>
     private RaftConfiguration Counting => Has(RaftFaults.CountByDecidedMembers) ? ConfigurationAt(Commit) : Configuration;
 
-    private TimeSpan LeaderDeadline => transfer is { } handOver && handOver.Until < heartbeatDue ? handOver.Until : heartbeatDue;
+    private TimeSpan LeaderDeadline =>
+        peers.Count == 0 ? heartbeatDue + options.ElectionTimeoutMax // nobody waits for a heartbeat, and waking up is most of what an idle node does
+        : transfer is { } handOver && handOver.Until < heartbeatDue ? handOver.Until
+        : heartbeatDue;
 
     /// <summary>The leader decided something in its term: it knows all that was decided before (paper section 8).</summary>
     public bool HasDecidedInTerm => Role == RaftRole.Leader && (Commit >= termStart || Configuration.IsSoleVoter(Self));
