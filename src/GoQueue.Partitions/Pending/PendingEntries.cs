@@ -151,8 +151,12 @@ public sealed partial class PendingEntries(Func<PendingKey, PendingKey, bool> is
 
     private void Set(in PendingEntry entry)
     {
-        Drop(entry.Key);
-        newest.Add(entry);
+        if (!newest.Add(entry))
+        {
+            Drop(entry.Key);
+            newest.Add(entry);
+        }
+
         bytes += SizeOf(entry);
     }
 

@@ -33,7 +33,7 @@ public static class ScheduleRecords
             Append(StateRecordTypes.MessageScheduled, value);
         }
 
-        return builder.Build();
+        return builder.Finish(ProducerId.None, -1, -1);
 
         void Append(short type, ArrayBufferWriter<byte> value)
         {

@@ -18,7 +18,7 @@ internal static class ScheduleOrder
     /// <param name="producer">Who publishes them, in UTF-8; empty when nobody says.</param>
     public static PartitionOperation Write(IReadOnlyList<DelayedMessage> messages, int knownPartitions = 0, ReadOnlySpan<byte> producer = default)
     {
-        ArrayBufferWriter<byte> to = new();
+        ArrayBufferWriter<byte> to = new((3 * sizeof(int)) + producer.Length + messages.Sum(static message => MessageHead + message.Batch.Length));
         to.WriteInt32(messages.Count);
         foreach (DelayedMessage message in messages)
         {
