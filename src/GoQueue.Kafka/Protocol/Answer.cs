@@ -25,6 +25,7 @@ internal sealed class Answer : IDisposable
     private readonly List<(int At, BufferSlice Slice)> stored = [];
     private readonly bool isFlexible;
     private int storedBytes;
+    private TaskCompletionSource? left;
 
     /// <param name="correlation">Of the request, so that the client finds what it is the answer to.</param>
     /// <param name="isFlexible">Of this version of the request.</param>
@@ -56,6 +57,9 @@ internal sealed class Answer : IDisposable
 
     /// <summary>Of the request; the answer has the same.</summary>
     public short Version { get; }
+
+    /// <summary>Completes when it is sent, or never will be. Asked for by who writes it.</summary>
+    public Task Left => (left ??= new TaskCompletionSource()).Task;
 
     /// <summary>How long the client is held back after it, which the answers to publishes and fetches say.</summary>
     public TimeSpan Throttled { get; set; }
@@ -244,6 +248,7 @@ internal sealed class Answer : IDisposable
         }
 
         stored.Clear();
+        left?.TrySetResult();
     }
 
     private void Size(int count)

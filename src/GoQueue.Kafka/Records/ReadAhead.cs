@@ -4,7 +4,7 @@ using Fetch = GoQueue.Broker.Requests.FetchRequest;
 namespace GoQueue.Kafka.Records;
 
 /// <summary>
-/// What a connection that is behind will ask for next, read while it takes the last answer. A client has one fetch under way, so it and the disk would wait for each other in turns. One user at a time.
+/// What a connection that is behind will ask for next, read while it works on the last answer. A client has one fetch under way, so it and the disk would wait for each other in turns. One user at a time.
 /// </summary>
 internal sealed class ReadAhead(Func<Fetch, CancellationToken, ValueTask<FetchResult>> fetch, TimeProvider time)
 {
@@ -36,14 +36,21 @@ internal sealed class ReadAhead(Func<Fetch, CancellationToken, ValueTask<FetchRe
 
     /// <summary>Begins the first of them, and drops what was read before and not asked for.</summary>
     /// <param name="next">None of them waits.</param>
-    public async ValueTask BeginAsync(IEnumerable<Fetch> next)
+    /// <param name="answered">They begin behind it: before, they would take processors from sending the answer that the client waits for.</param>
+    public async ValueTask BeginAsync(IEnumerable<Fetch> next, Task answered)
     {
         await DropAsync();
         began = time.GetTimestamp();
         long room = MaxBytes;
         foreach (Fetch request in next.Distinct().TakeWhile(request => (room -= request.MaxBytes) >= 0))
         {
-            reads.Add(request, fetch(request, CancellationToken.None).AsTask());
+            reads.Add(request, ReadAsync(request));
+        }
+
+        async Task<FetchResult> ReadAsync(Fetch request)
+        {
+            await answered;
+            return await fetch(request, CancellationToken.None);
         }
     }
 

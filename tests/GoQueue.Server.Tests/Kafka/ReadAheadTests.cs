@@ -20,7 +20,7 @@ public sealed class ReadAheadTests
     [Fact]
     public async Task What_was_read_ahead_is_given_once_and_only_for_the_same_request()
     {
-        await ahead.BeginAsync([From(5), From(5)]);
+        await ahead.BeginAsync([From(5), From(5)], Task.CompletedTask);
         FetchResult begun = Assert.Single(broker.Results);
 
         Assert.NotSame(begun, await ahead.FetchAsync(From(4), default));
@@ -32,12 +32,12 @@ public sealed class ReadAheadTests
     [Fact]
     public async Task An_old_read_and_a_refused_one_are_made_again()
     {
-        await ahead.BeginAsync([From(5)]);
+        await ahead.BeginAsync([From(5)], Task.CompletedTask);
         time.Pass(ReadAhead.MaxAge);
         Assert.NotSame(broker.Results[0], await ahead.FetchAsync(From(5), default));
 
         broker.Refusal = new Error(ErrorCode.Overloaded, "not now");
-        await ahead.BeginAsync([From(6)]);
+        await ahead.BeginAsync([From(6)], Task.CompletedTask);
         broker.Refusal = default;
         Assert.True((await ahead.FetchAsync(From(6), default)).IsOk);
     }
@@ -45,10 +45,10 @@ public sealed class ReadAheadTests
     [Fact]
     public async Task Little_is_held_and_what_nobody_asks_for_is_released()
     {
-        await ahead.BeginAsync(Enumerable.Range(0, 100).Select(static offset => From(offset)));
+        await ahead.BeginAsync(Enumerable.Range(0, 100).Select(static offset => From(offset)), Task.CompletedTask);
         Assert.Equal(ReadAhead.MaxBytes >> 20, broker.Results.Count);
 
-        await ahead.BeginAsync([From(200)]);
+        await ahead.BeginAsync([From(200)], Task.CompletedTask);
         await ahead.DropAsync();
         Assert.All(broker.Results, static result => Assert.False(result.Slices[0].Buffer.TryRetain()));
     }
