@@ -18,6 +18,21 @@ public sealed class ReadAheadTests
     }
 
     [Fact]
+    public async Task Nothing_is_read_before_the_answer_has_left()
+    {
+        int begun = 0;
+        TaskCompletionSource left = new();
+        ReadAhead waiting = new((_, _) => throw new IOException($"read {++begun}"), TimeProvider.System);
+
+        await waiting.BeginAsync([From(5)], left.Task);
+        Assert.Equal(0, begun);
+
+        left.SetResult();
+        await waiting.DropAsync();
+        Assert.Equal(1, begun);
+    }
+
+    [Fact]
     public async Task What_was_read_ahead_is_given_once_and_only_for_the_same_request()
     {
         await ahead.BeginAsync([From(5), From(5)], Task.CompletedTask);
