@@ -27,7 +27,7 @@ public sealed class ReplicatedAppendTests
     }
 
     [Fact]
-    public void A_run_in_the_middle_of_a_buffer_is_taken_from_there_and_held_by_reference()
+    public void A_run_in_the_middle_of_a_buffer_is_taken_from_there_and_the_buffer_is_not_kept()
     {
         using PartitionLog log = Open();
         List<byte[]> sent = [];
@@ -36,6 +36,7 @@ public sealed class ReplicatedAppendTests
         run.Span.CopyTo(response.Span[10..]);
         log.AppendReplicated(new BufferSlice(response, 10, run.Length), Batches.Now);
         response.Release();
+        Assert.False(response.TryRetain());
         Assert.Equal(sent, log.ReadAll());
     }
 
