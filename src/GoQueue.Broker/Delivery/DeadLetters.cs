@@ -44,6 +44,12 @@ internal sealed class DeadLetters(IMetadataLog metadata, ITopicRequests topics, 
         TopicPartition to = PartitionFor(source.Partition, target);
         MessageRun run = messages.Run;
         Origin origin = new(topic.Name, source.Partition.Partition, messages.Group, run.History.Failures, messages.Reason, UnixMillis.From(time));
+        if (source.StableEnd < run.End)
+        {
+            // A new leader knows from the log what was rejected before it knows how far the log is committed. Its read would find nothing, as if the messages were gone.
+            return new Error(ErrorCode.OffsetNotAvailable, $"partition {source.Partition} cannot be read up to offset {run.End} yet");
+        }
+
         Offset next = run.First;
         while (next < run.End)
         {

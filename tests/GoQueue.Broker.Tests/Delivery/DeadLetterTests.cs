@@ -1,3 +1,4 @@
+using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Requests;
 using GoQueue.Broker.Requests.Groups;
 using GoQueue.Broker.Tests.Fixtures;
@@ -134,6 +135,21 @@ public sealed class DeadLetterTests
             "all that nobody acknowledged is given up");
         Assert.Equal(["exhausted", "late", "next", "rejected"], kept.Select(static letter => letter.Split('=')[1]).Order(StringComparer.Ordinal));
         Assert.Null(Assert.Single((await broker.Groups.DescribeAsync("billing", CancellationToken.None)).Value.Partitions).DeadLetterError);
+    }
+
+    /// <summary>As at a new leader whose high watermark has not reached a message that the log says was rejected.</summary>
+    [Fact]
+    public async Task A_message_that_cannot_be_read_yet_is_not_taken_for_one_that_is_gone()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("orders");
+        TopicImage topic = broker.Topics.Describe("orders").Value;
+        DeadLetters letters = new(null!, broker.Topics, broker.Transactions, () => broker.Partitions, broker.Time);
+        GivenUp atTheEnd = new(new MessageRun((await broker.OffsetsAsync(partition)).HighWatermark, 1, default), "billing", "rejected", static _ => default);
+
+        Error copied = await letters.CopyAsync(broker.LoopOf(partition), topic, topic, atTheEnd, default);
+
+        Assert.Equal(ErrorCode.OffsetNotAvailable, copied.Code);
     }
 
     [Fact]
