@@ -268,6 +268,7 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
                 message.AckCalls--;
             }
 
+            message.MayBeAcked |= outcome is { Type: EventType.Info, Operation: Operation.Ack };
             if (outcome is { Type: EventType.Fail, Operation: Operation.Extend })
             {
                 Change(message, settled.Receipt, static lease => lease with { IsOpenEnded = false });
@@ -381,7 +382,7 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
                 QueueFacts queue = Queue(topic.Name, group);
                 bool isKnown = queue.Messages.TryGetValue(number, out QueuedFacts? facts);
                 bool isThere = isKnown && (facts!.AckInvoked || facts.IsInQueue || facts.IsAckedInState || facts.DeadLetters > 0);
-                if (isKnown && facts is { RejectedAt: >= 0, DeadLetters: 0, AckedAt: < 0, IsInQueue: false } && queue.DeadLettersEvent is { } letters)
+                if (isKnown && facts is { RejectedAt: >= 0, DeadLetters: 0, AckedAt: < 0, MayBeAcked: false, IsInQueue: false } && queue.DeadLettersEvent is { } letters)
                 {
                     Report("Q1", $"{message.Id} was rejected by {group}, and is no dead letter", [facts.RejectedAt, letters.Index], message.Partition, message.AckOffset);
                 }

@@ -70,6 +70,9 @@ internal sealed class QueuedFacts
 
     public bool AckInvoked => AckCalls > 0;
 
+    /// <summary>Nobody knows what became of an ack. If it took effect, a later reject finds nothing left to give up.</summary>
+    public bool MayBeAcked { get; set; }
+
     /// <summary>Event of a reject that worked; -1 for none.</summary>
     public long RejectedAt { get; set; } = -1;
 

@@ -11,6 +11,10 @@ internal static class QueueCases
     [
         Flagged("Q1", "nowhere at the end", static h => Queue(h).Send(0, "0=0-0").Send(0, "1=0-1").Receive(1, Delivered("0-0")).Ack(1, "0-0").Queue()),
         Flagged("Q1", "rejected, and no dead letter", static h => Queue(h).Send(0, "0=0-0").Receive(1, Delivered("0-0")).Settle(1, Operation.Reject, "0-0").DeadLetters().Queue()),
+        Clean("Q1", "rejected after an ack that may have worked", static h => Queue(h).Send(0, "0=0-0").Receive(1, Delivered("0-0")).IsUnknown().Ack(1, "0-0")
+            .Receive(2, Delivered("0-0", 2, again: true)).Settle(2, Operation.Reject, "0-0", attempt: 2).DeadLetters().Queue()),
+        Flagged("Q1", "rejected after an ack that was refused", static h => Queue(h).Send(0, "0=0-0").Receive(1, Delivered("0-0")).Fails("LEASE_EXPIRED").Ack(1, "0-0")
+            .Wait(1100).Receive(2, Delivered("0-0", 2, again: true)).Settle(2, Operation.Reject, "0-0", attempt: 2).DeadLetters().Queue()),
         Clean("Q1", "in the queue, acked, rejected, or a dead letter", static h => Queue(h).Send(0, "0=0-0").Send(0, "1=0-1").Send(0, "2=0-2").Send(0, "3=0-3")
             .Receive(1, Delivered("0-0"), Delivered("0-3")).IsUnknown().Ack(1, "0-0").Settle(2, Operation.Reject, "0-3").DeadLetters("0-2", "0-3").Queue(("0-1", QueuedState.Available))),
 
