@@ -11,9 +11,11 @@ public sealed class SnapshotTests(RunningBroker broker) : IClassFixture<RunningB
     public async Task A_topic_comes_back_with_its_messages_delays_settings_and_groups()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "2", "--timestamps", "append");
+
+        // By a command of its own, to be the first in the log as it is for the group: what a group has done out of order comes again after a restore.
+        await broker.RunWithInputAsync("""{"key":"a","value":"one","headers":{"trace":["x",null]},"priority":"high"}"""u8.ToArray(), "produce", topic, "--input", "json");
         await broker.RunWithInputAsync(
             """
-            {"key":"a","value":"one","headers":{"trace":["x",null]},"priority":"high"}
             {"keyBase64":"/w==","valueBase64":"AP8="}
             {"key":"a","value":null}
             {"value":""}
