@@ -105,6 +105,7 @@ internal sealed class FrameOutput(Stream stream, Socket? socket)
             try
             {
                 await stream.WriteAsync(TakeNoted()).ConfigureAwait(false);
+                await stream.FlushAsync().ConfigureAwait(false);
             }
             catch (Exception problem)
             {
@@ -172,6 +173,7 @@ internal sealed class FrameOutput(Stream stream, Socket? socket)
             if (data.IsEmpty || filled + FrameHeader.Size >= StagingBytes)
             {
                 await stream.WriteAsync(staging.AsMemory(0, filled)).ConfigureAwait(false);
+                await stream.FlushAsync().ConfigureAwait(false);
                 filled = 0;
             }
         }

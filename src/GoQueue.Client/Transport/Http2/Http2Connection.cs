@@ -65,6 +65,7 @@ internal sealed partial class Http2Connection : IDisposable
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         await stream.WriteAsync(Greeting, cancellationToken).ConfigureAwait(false);
+        await stream.FlushAsync(cancellationToken).ConfigureAwait(false);
         _ = ReceiveAsync(); // never throws, and ends with the connection
         await greeted.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
     }

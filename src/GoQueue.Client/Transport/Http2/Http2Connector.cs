@@ -44,8 +44,8 @@ internal sealed class Http2Connector(GoQueueClientOptions options, Uri address)
         try
         {
             await socket.ConnectAsync(new DnsEndPoint(address.IdnHost, address.Port), cancellationToken).ConfigureAwait(false);
-            stream = new NetworkStream(socket, ownsSocket: true);
             bool isEncrypted = address.Scheme == Uri.UriSchemeHttps;
+            stream = isEncrypted ? new GatheringStream(socket) : new NetworkStream(socket, ownsSocket: true);
             if (isEncrypted)
             {
                 stream = await EncryptAsync(stream, cancellationToken).ConfigureAwait(false);
