@@ -28,7 +28,7 @@ public static class DelayHeaders
     /// <summary>The schedule key of a batch with one message; empty when it has none.</summary>
     public static byte[] ScheduleKeyOf(ReadOnlySpan<byte> batch)
     {
-        using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
+        using RecordBatchReader reader = RecordBatchReader.OpenStored(batch);
         foreach (Record record in reader)
         {
             if (record.Headers.Count > 0 && record.Headers.TryGetLast("goqueue-schedule-key"u8, out RecordHeaderView header))

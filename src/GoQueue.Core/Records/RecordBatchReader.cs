@@ -20,6 +20,12 @@ namespace GoQueue.Core.Records;
 /// </remarks>
 public readonly ref struct RecordBatchReader
 {
+    /// <summary>So many records before one is parsed, the processor is told where it will be if all are as long. Each length leads to the next, so without that it waits for the memory once for each.</summary>
+    private const int PrefetchedRecords = 6;
+
+    /// <summary>Of the headers that end a record, fetched along with the start of the next.</summary>
+    private const int PrefetchedHeaderBytes = 56;
+
     private readonly ReadOnlySpan<byte> records;
     private readonly InflatedRecords? inflated;
     private readonly int count;
@@ -39,7 +45,12 @@ public readonly ref struct RecordBatchReader
     public int RecordBytes => records.Length;
 
     /// <summary>Opens a batch. Codes: CorruptBatch, UnsupportedBatchVersion, UnsupportedCompression, DecompressionTooLarge.</summary>
-    public static RecordBatchReader Open(ReadOnlySpan<byte> batch, RecordReadLimits limits, out Error? error)
+    public static RecordBatchReader Open(ReadOnlySpan<byte> batch, RecordReadLimits limits, out Error? error) => OpenWith(batch, limits, checksRecords: true, out error);
+
+    /// <summary>Opens a batch whose records were checked when it came in. They are parsed once, by the walk, which ends at one that is bad all the same.</summary>
+    public static RecordBatchReader OpenStored(ReadOnlySpan<byte> batch) => OpenWith(batch, RecordReadLimits.Default, checksRecords: false, out _);
+
+    private static RecordBatchReader OpenWith(ReadOnlySpan<byte> batch, RecordReadLimits limits, bool checksRecords, out Error? error)
     {
         error = RecordBatchValidator.CheckFrame(batch)
             ?? RecordBatchValidator.CheckAttributes(new RecordBatchHeader(batch))
@@ -63,7 +74,7 @@ public readonly ref struct RecordBatchReader
             body = owned!.Span;
         }
 
-        error = CheckRecords(header, body);
+        error = checksRecords ? CheckRecords(header, body) : null;
         if (error is not null)
         {
             owned?.Dispose();
@@ -107,11 +118,16 @@ public readonly ref struct RecordBatchReader
 
     public void Dispose() => inflated?.Dispose();
 
-    [MethodImpl(MethodImplOptions.AggressiveInlining)] // a record is large, and copying it once more would cost every reader
     private static Record Parse(RecordBatchHeader header, ReadOnlySpan<byte> rest)
     {
         string? problem = RecordFrame.Parse(rest, out RecordFrame frame);
-        Invariant.Check(problem is null, "records were checked when the batch was opened");
+        Invariant.Check(problem is null, "records were checked when the batch came in");
+        return RecordOf(header, rest, frame);
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)] // a record is large, and copying it once more would cost every reader
+    private static Record RecordOf(RecordBatchHeader header, ReadOnlySpan<byte> rest, scoped in RecordFrame frame)
+    {
         UnixMillis timestamp = header.HasLogAppendTime
             ? header.MaxTimestamp
             : new UnixMillis(unchecked(header.BaseTimestamp.Value + frame.TimestampDelta));
@@ -137,9 +153,21 @@ public readonly ref struct RecordBatchReader
 
             previousDelta = frame.OffsetDelta;
             rest = rest[frame.Size..];
+            Prefetch(rest, frame.Size);
         }
 
         return rest.IsEmpty ? null : RecordBatchValidator.Corrupt($"{rest.Length} bytes follow the last of {header.RecordCount} records");
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static void Prefetch(ReadOnlySpan<byte> rest, int recordBytes)
+    {
+        if (recordBytes > PrefetchedHeaderBytes && recordBytes < rest.Length / (PrefetchedRecords + 1))
+        {
+            int start = recordBytes * PrefetchedRecords;
+            ProcessorCache.Prefetch(in rest[start - PrefetchedHeaderBytes]);
+            ProcessorCache.Prefetch(in rest[start + RecordFrame.MinSize]);
+        }
     }
 
     /// <summary>Walks the records in offset order.</summary>
@@ -148,6 +176,7 @@ public readonly ref struct RecordBatchReader
         private readonly RecordBatchReader reader;
         private ReadOnlySpan<byte> rest;
         private int left;
+        private int previousDelta = -1;
 
         internal Enumerator(RecordBatchReader reader)
         {
@@ -160,14 +189,16 @@ public readonly ref struct RecordBatchReader
 
         public bool MoveNext()
         {
-            if (left == 0)
+            if (left == 0 || RecordFrame.Parse(rest, out RecordFrame frame) is not null || frame.OffsetDelta <= previousDelta || frame.OffsetDelta > reader.Header.LastOffsetDelta)
             {
                 return false;
             }
 
             left--;
-            Current = Parse(reader.Header, rest);
-            rest = rest[Current.Raw.Length..];
+            previousDelta = frame.OffsetDelta;
+            Current = RecordOf(reader.Header, rest, frame);
+            rest = rest[frame.Size..];
+            Prefetch(rest, frame.Size);
             return true;
         }
 

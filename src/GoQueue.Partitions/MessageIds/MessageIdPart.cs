@@ -227,7 +227,7 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
 
     private void AddAll(in RecordBatchHeader header, ReadOnlySpan<byte> batch)
     {
-        using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
+        using RecordBatchReader reader = RecordBatchReader.OpenStored(batch);
         foreach (Record record in reader)
         {
             IdHash id = header.IsControl ? IdOfScheduled(record)

@@ -43,6 +43,7 @@ public class RecordBatchReaderTests
         Assert.Equal(ErrorCode.CorruptBatch, error?.Code);
         Assert.Contains(sentence, error!.Value.Detail, StringComparison.Ordinal);
         Assert.Equal(0, Count(reader));
+        Assert.Equal(sentence.Contains("follow the last", StringComparison.Ordinal) ? 1 : 0, Count(RecordBatchReader.OpenStored(batch)));
     }
 
     [Fact]
