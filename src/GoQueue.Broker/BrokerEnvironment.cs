@@ -31,6 +31,12 @@ public sealed record BrokerEnvironment
     /// <summary>By which members of groups are alive. Null: <see cref="Time"/>; another one where a host moves that ahead of the processes around it.</summary>
     public TimeProvider? Sessions { get; init; }
 
+    /// <summary>Timers that may fire early, so that several fire together. Null: those of <see cref="Time"/>.</summary>
+    public TimeProvider? EarlyTimers { get; init; }
+
+    /// <summary>For the pauses of loops that look around several times a second.</summary>
+    internal TimeProvider Rounds => EarlyTimers ?? Time;
+
     /// <summary>Fresh random ids, for topics.</summary>
     public required Func<Guid> NewId { get; init; }
 

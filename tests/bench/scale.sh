@@ -12,10 +12,10 @@ scale_partitions() {
   row '10,000 partitions made' "$made ms" '< 5,000 ms' "ten topics over REST, one after the other, until the last is answered; $(($(ticks) * 10)) ms of the broker's processor time"
   stop_broker && start_broker "$data/broker" "$scratch/broker" || return 1
   row '10,000 partitions: start after a clean stop' "$broker_start_ms ms" '< 5,000 ms' 'until the ready line'
-  sleep $((2 * seconds))
+  sleep 40 # the first round of maintenance runs code that is not compiled yet
   before=$(ticks)
-  sleep $((2 * seconds))
-  row '10,000 partitions that nobody uses' "$(awk "BEGIN { printf \"%.1f\", ($(ticks) - $before) / (2 * $seconds) }") % of a core, $(resident) MiB" '2 %, 256 MiB' "resident size; $(find "/proc/$broker/fd" -mindepth 1 | wc -l) open files"
+  sleep 60
+  row '10,000 partitions that nobody uses' "$(awk "BEGIN { printf \"%.1f\", ($(ticks) - $before) / 60 }") % of a core, $(resident) MiB" '2 %, 256 MiB' "over a minute, with two rounds of maintenance; resident size; $(find "/proc/$broker/fd" -mindepth 1 | wc -l) open files"
 }
 
 scale_load() {

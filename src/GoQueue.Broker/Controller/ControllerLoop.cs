@@ -84,7 +84,7 @@ internal sealed partial class ControllerLoop
             TaskCompletionSource wake = woken.Next;
             TimeSpan pause = await RoundAsync(cancellationToken);
             TimeSpan before = Now;
-            await Signal.WaitAsync(wake, pause, environment.Time, cancellationToken);
+            await Signal.WaitAsync(wake, pause, environment.Rounds, cancellationToken);
             if (Now - before > pause + options.PauseNoticed)
             {
                 Log.ControllerPaused(environment.Logger, (long)(Now - before).TotalMilliseconds);

@@ -64,7 +64,7 @@ internal sealed class DueRounds(BrokerEnvironment environment, CorrectedTime clo
                 }
 
                 long sleep = Math.Min(Look(now).Value - now.Value, (long)LongestSleep.TotalMilliseconds);
-                await Signal.WaitAsync(woken, TimeSpan.FromMilliseconds(Math.Max(1, sleep)), environment.Time, cancellationToken);
+                await Signal.WaitAsync(woken, TimeSpan.FromMilliseconds(Math.Max(1, sleep)), environment.Rounds, cancellationToken);
             }
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)

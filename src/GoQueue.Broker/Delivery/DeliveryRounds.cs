@@ -9,11 +9,11 @@ namespace GoQueue.Broker.Delivery;
 /// </summary>
 internal sealed class DeliveryRounds(BrokerEnvironment environment, PartitionTable partitions, DeliveryTable deliveries, TransactionTable transactions)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        using PeriodicTimer timer = new(Interval, environment.Time);
+        using PeriodicTimer timer = new(Interval, environment.Rounds);
         try
         {
             while (await timer.WaitForNextTickAsync(cancellationToken))

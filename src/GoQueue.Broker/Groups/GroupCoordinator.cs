@@ -84,7 +84,7 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
 
                 TimeSpan pause = Round(cancellationToken);
                 TimeSpan before = Now;
-                await Signal.WaitAsync(wake, pause, environment.Time, cancellationToken);
+                await Signal.WaitAsync(wake, pause, environment.Rounds, cancellationToken);
                 if (Now - before > options.TickInterval + options.PauseNoticed)
                 {
                     RenewSessions();
@@ -167,7 +167,7 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
 
     private void Tick(MetadataImage image)
     {
-        if (Now - ticked < options.TickInterval)
+        if (Now - ticked < options.TickInterval / 2) // a pause may end early
         {
             return;
         }

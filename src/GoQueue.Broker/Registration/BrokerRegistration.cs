@@ -165,7 +165,7 @@ internal sealed class BrokerRegistration(
                 return;
             }
 
-            await Signal.WaitAsync(wake, options.HeartbeatInterval, environment.Time, cancellationToken);
+            await Signal.WaitAsync(wake, options.HeartbeatInterval, environment.Rounds, cancellationToken);
         }
     }
 

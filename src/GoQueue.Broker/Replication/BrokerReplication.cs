@@ -125,7 +125,7 @@ internal sealed class BrokerReplication
 
     private async Task TickAsync(PartitionTable table, CancellationToken cancellationToken)
     {
-        using PeriodicTimer timer = new(options.Replication.TickInterval, environment.Time);
+        using PeriodicTimer timer = new(options.Replication.TickInterval, environment.Rounds);
         try
         {
             while (await timer.WaitForNextTickAsync(cancellationToken))

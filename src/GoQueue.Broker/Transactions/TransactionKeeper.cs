@@ -29,7 +29,7 @@ internal sealed class TransactionKeeper(NodeId self, TransactionOptions options,
     {
         try
         {
-            using PeriodicTimer timer = new(options.TickInterval, environment.Time);
+            using PeriodicTimer timer = new(options.TickInterval, environment.Rounds);
             while (await timer.WaitForNextTickAsync(cancellationToken))
             {
                 Look(metadata.Image);

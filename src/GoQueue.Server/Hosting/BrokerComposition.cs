@@ -65,6 +65,7 @@ internal static class BrokerComposition
                 Openers = openers,
                 Time = services.GetRequiredService<NodeClocks>().Messages,
                 Sessions = time,
+                EarlyTimers = services.GetRequiredService<NodeClocks>() == NodeClocks.System ? new TimersInStep() : null,
                 NewId = Guid.NewGuid,
                 Logger = logging.CreateLogger("GoQueue.Broker"),
                 Metrics = metrics,

@@ -1,4 +1,5 @@
 #pragma warning disable RS0030 // the one place below the server that touches the file system (docs/architecture.md)
+using System.IO.Enumeration;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
 
@@ -40,15 +41,14 @@ public sealed class PhysicalLogDirectory : ILogDirectory
 
     public IReadOnlyList<LogDirectoryEntry> List()
     {
-        List<LogDirectoryEntry> entries = [];
-        foreach (FileSystemInfo entry in new DirectoryInfo(Path).EnumerateFileSystemInfos())
-        {
-            // A file may go while we look (a reader's last handle on a deleted segment); then it is simply not there.
-            entries.Add(entry is FileInfo file
-                ? new LogDirectoryEntry(file.Name, file.Exists ? file.Length : 0, IsDirectory: false)
-                : new LogDirectoryEntry(entry.Name, 0, IsDirectory: true));
-        }
-
+        // Only files cost a call of the system each. One may go while we look (a reader's last handle on a deleted segment); then its length is 0.
+        List<LogDirectoryEntry> entries =
+        [
+            .. new FileSystemEnumerable<LogDirectoryEntry>(
+                Path,
+                static (ref FileSystemEntry entry) => new LogDirectoryEntry(entry.FileName.ToString(), entry.IsDirectory ? 0 : entry.Length, entry.IsDirectory),
+                new EnumerationOptions { AttributesToSkip = 0, IgnoreInaccessible = false }),
+        ];
         entries.Sort(static (left, right) => string.CompareOrdinal(left.Name, right.Name));
         return entries;
     }
