@@ -337,9 +337,13 @@ public sealed class PartitionState
     /// <param name="record">Of that batch, or of the transaction that it commits.</param>
     private void ApplyRecord(in RecordBatchHeader header, in StateRecord record)
     {
-        short type = record.Type;
-        int index = Array.FindIndex(parts, part => part.Takes(type));
-        if (index < 0)
+        int index = 0;
+        while (index < parts.Length && !parts[index].Takes(record.Type))
+        {
+            index++;
+        }
+
+        if (index == parts.Length)
         {
             unknownFrom = unknownFrom.IsNone ? header.BaseOffset : unknownFrom;
         }

@@ -26,7 +26,8 @@ internal sealed class DelayedRequests(IPartitionRoutes routes, TimeProvider time
 
     public async ValueTask<PublishReceipt> ScheduleAsync(TopicPartition partition, IReadOnlyList<DelayedMessage> messages, int knownPartitions = 0)
     {
-        using OperationReply reply = await routes.OperateAsync(partition, ScheduleOrder.Write(messages, knownPartitions, ProducerHeader.Encode(author.Name)).In(transaction), CancellationToken.None);
+        using PooledBytes body = new(0);
+        using OperationReply reply = await routes.OperateAsync(partition, ScheduleOrder.Write(body, messages, knownPartitions, ProducerHeader.Encode(author.Name)).In(transaction), CancellationToken.None);
         return reply.Error.Code != ErrorCode.None ? PublishReceipt.Refused(reply.Error.Code, reply.Error.Detail)
             : ScheduleOrder.ReadReply(reply.Body.Span) ?? PublishReceipt.Refused(ErrorCode.Internal, $"the leader of {partition} answered something else than a receipt");
     }

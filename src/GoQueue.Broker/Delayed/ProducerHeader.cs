@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Text;
 using GoQueue.Broker.Requests.Delayed;
 using GoQueue.Core;
@@ -17,13 +16,10 @@ internal static class ProducerHeader
 
     public const int MaxBytes = MaxLetters * 4;
 
-    /// <summary>What the header takes beside its value, at most: its key, and the lengths that grow with it.</summary>
-    private const int Overhead = 32;
-
     /// <summary>UTF-8; empty for nobody.</summary>
     public static byte[] Encode(string? name) => Encoding.UTF8.GetBytes(name is { Length: > MaxLetters } ? name[..MaxLetters] : name ?? string.Empty);
 
-    /// <summary>Replaces each batch by one with the header; they share one buffer.</summary>
+    /// <summary>Replaces each batch by one with the header.</summary>
     /// <param name="producer">Empty: they stay as they are.</param>
     public static void AddTo(Span<DelayedMessage> messages, ReadOnlySpan<byte> producer)
     {
@@ -32,20 +28,10 @@ internal static class ProducerHeader
             return;
         }
 
-        int bytes = 0;
-        foreach (DelayedMessage message in messages)
-        {
-            bytes += message.Batch.Length + Overhead + producer.Length;
-        }
-
-        ArrayBufferWriter<byte> all = new(bytes);
         using RecordBatchBuilder builder = new();
         foreach (ref DelayedMessage message in messages)
         {
-            int start = all.WrittenCount;
-            using SharedBuffer named = With(builder, message.Batch.Span, producer);
-            all.Write(named.Span);
-            message = message with { Batch = all.WrittenMemory[start..] };
+            message = message with { Batch = With(builder, message.Batch.Span, producer) };
         }
     }
 
@@ -69,23 +55,22 @@ internal static class ProducerHeader
                 using RecordBatchBuilder builder = new();
                 builder.Reset(lane: reader.Header.Lane);
                 builder.TryAppendCopy(record.Timestamp, published, default, default, int.MaxValue);
-                using SharedBuffer plain = builder.Build();
-                return (plain.Span.ToArray(), Encoding.UTF8.GetString(producer));
+                return (builder.BuildInPlace().ToArray(), Encoding.UTF8.GetString(producer));
             }
         }
 
         return (batch, null);
     }
 
-    private static SharedBuffer With(RecordBatchBuilder builder, ReadOnlySpan<byte> batch, ReadOnlySpan<byte> producer)
+    private static byte[] With(RecordBatchBuilder builder, ReadOnlySpan<byte> batch, ReadOnlySpan<byte> producer)
     {
-        using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
+        using RecordBatchReader reader = RecordBatchReader.OpenStored(batch);
         builder.Reset(lane: reader.Header.Lane);
         foreach (Record record in reader)
         {
             builder.TryAppendCopy(record.Timestamp, record, DelayHeaders.Producer, producer, int.MaxValue);
         }
 
-        return builder.Build();
+        return builder.BuildInPlace().ToArray();
     }
 }

@@ -1,10 +1,12 @@
+using System.Buffers;
+
 namespace GoQueue.Core;
 
 /// <summary>
 /// A growing run of bytes in one pooled array, for an encoder that reuses it. Not thread-safe. The owner disposes it; it may be used
 /// again afterwards and then rents anew.
 /// </summary>
-public sealed class PooledBytes(int initialCapacity) : IDisposable
+public sealed class PooledBytes(int initialCapacity) : IBufferWriter<byte>, IDisposable
 {
     private byte[] array = [];
     private int firstCapacity = initialCapacity;
@@ -15,6 +17,9 @@ public sealed class PooledBytes(int initialCapacity) : IDisposable
     public int Capacity => array.Length;
 
     public Span<byte> Span => array.AsSpan(0, Length);
+
+    /// <summary>Good until the next change.</summary>
+    public ReadOnlyMemory<byte> Memory => array.AsMemory(0, Length);
 
     /// <summary>Makes room for <paramref name="count"/> more bytes, counts them as used and returns them; their content is unspecified.</summary>
     public Span<byte> Extend(int count)
@@ -28,6 +33,21 @@ public sealed class PooledBytes(int initialCapacity) : IDisposable
         Length = start + count;
         return array.AsSpan(start, count);
     }
+
+    public Memory<byte> GetMemory(int sizeHint = 0)
+    {
+        int needed = checked(Length + Math.Max(sizeHint, 1));
+        if (needed > array.Length)
+        {
+            Grow(needed);
+        }
+
+        return array.AsMemory(Length);
+    }
+
+    public Span<byte> GetSpan(int sizeHint = 0) => GetMemory(sizeHint).Span;
+
+    public void Advance(int count) => Extend(count);
 
     /// <summary>Forgets all bytes after the first <paramref name="length"/>, and keeps the array.</summary>
     public void Truncate(int length)

@@ -174,6 +174,14 @@ public sealed class RecordBatchBuilder : IDisposable
     /// <summary>As <see cref="Build(ProducerId, short, int)"/>, for the last time, which saves a copy: <see cref="Reset"/> has to follow.</summary>
     public SharedBuffer Finish(ProducerId producerId, short producerEpoch, int baseSequence) => Build(producerId, producerEpoch, baseSequence, keepsRecords: false);
 
+    /// <summary>The batch where it was built, until the next change: not compressed, and without a producer. For many small ones that are copied elsewhere.</summary>
+    public ReadOnlySpan<byte> BuildInPlace()
+    {
+        Invariant.Check(Count > 0, "a batch has a record");
+        WriteHeader(bytes.Span, CompressionCodec.None, ProducerId.None, -1, -1);
+        return bytes.Span;
+    }
+
     public void Dispose() => bytes.Dispose();
 
     private SharedBuffer Build(ProducerId producerId, short producerEpoch, int baseSequence, bool keepsRecords)
@@ -181,9 +189,15 @@ public sealed class RecordBatchBuilder : IDisposable
         Invariant.Check(Count > 0, "a batch has a record");
         SharedBuffer? compressed = codec == CompressionCodec.None ? null : BatchCompression.CompressAfter(RecordBatchLayout.HeaderSize, codec, bytes.Span[RecordBatchLayout.HeaderSize..]);
         SharedBuffer batch = compressed ?? (keepsRecords ? SharedBuffer.CopyOf(bytes.Span) : bytes.Take());
+        WriteHeader(batch.Span, compressed is null ? CompressionCodec.None : codec, producerId, producerEpoch, baseSequence);
+        return batch;
+    }
+
+    private void WriteHeader(Span<byte> batch, CompressionCodec usedCodec, ProducerId producerId, short producerEpoch, int baseSequence)
+    {
         RecordBatchHeaderFields fields = new()
         {
-            Attributes = AttributesOf(compressed is null ? CompressionCodec.None : codec),
+            Attributes = AttributesOf(usedCodec),
             LastOffsetDelta = Count - 1,
             BaseTimestamp = baseTimestamp!.Value,
             MaxTimestamp = maxTimestamp,
@@ -192,8 +206,7 @@ public sealed class RecordBatchBuilder : IDisposable
             BaseSequence = baseSequence,
             RecordCount = Count,
         };
-        fields.WriteWithCrc(batch.Span);
-        return batch;
+        fields.WriteWithCrc(batch);
     }
 
     private void Added(UnixMillis timestamp)

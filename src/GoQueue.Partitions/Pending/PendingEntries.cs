@@ -18,7 +18,7 @@ public sealed partial class PendingEntries(Func<PendingKey, PendingKey, bool> is
     private const int EntryOverhead = 100;
     private const int EntryHead = 8 + 8 + 1 + 4;
 
-    private SortedSet<PendingEntry> newest = new(PendingEntry.ByKey);
+    private SortedEntries newest = new();
     private long bytes;
 
     public bool IsUnused => SealCount == 0 && newest.Count == 0 && Limit == PendingKey.Lowest;
@@ -29,27 +29,13 @@ public sealed partial class PendingEntries(Func<PendingKey, PendingKey, bool> is
 
     /// <summary>The lowest key in memory behind another one; null when there is none.</summary>
     public PendingKey? FirstAfter(PendingKey after) =>
-        Unwritten.Select(seal => Behind(seal, after).Select(static entry => (PendingKey?)entry.Key).FirstOrDefault()).Append(NewestAfter(after)).Min();
+        Unwritten.Select(seal => Behind(seal, after)).Append(newest.After(after)).Min(static entries => entries.Select(static entry => (PendingKey?)entry.Key).FirstOrDefault());
 
     /// <summary>Without what is sealed.</summary>
-    internal PendingEntry[] NewestBetween(PendingKey after, PendingKey upTo) =>
-        after >= upTo ? [] : [.. newest.GetViewBetween(new PendingEntry(after, null), new PendingEntry(upTo, null)).Where(entry => entry.Key > after)];
-
-    private PendingKey? NewestAfter(PendingKey after)
-    {
-        foreach (PendingEntry entry in newest.GetViewBetween(new PendingEntry(after, null), new PendingEntry(PendingKey.Highest, null)))
-        {
-            if (entry.Key > after)
-            {
-                return entry.Key;
-            }
-        }
-
-        return null;
-    }
+    internal PendingEntry[] NewestBetween(PendingKey after, PendingKey upTo) => [.. newest.After(after).TakeWhile(entry => entry.Key <= upTo)];
 
     /// <summary>The value of an entry that is in memory; empty when it is not, or removed.</summary>
-    internal ReadOnlyMemory<byte> ValueOf(PendingKey key) => newest.TryGetValue(new PendingEntry(key, null), out PendingEntry known) && known.Value is { } value ? value : default;
+    internal ReadOnlyMemory<byte> ValueOf(PendingKey key) => newest.Find(key)?.Value ?? default;
 
     internal void Put(PendingKey key, ReadOnlyMemory<byte> value) => Set(new PendingEntry(key, value));
 
@@ -129,45 +115,17 @@ public sealed partial class PendingEntries(Func<PendingKey, PendingKey, bool> is
 
     private void SealAll()
     {
-        PendingEntry[] entries = [.. newest];
-        Seal(entries, entries[^1].Key);
-        newest = new SortedSet<PendingEntry>(PendingEntry.ByKey);
+        Seal(newest, newest.Last);
+        newest = new SortedEntries();
         bytes = 0;
     }
 
     /// <summary>What waits to be written, behind a key and as far as it still counts.</summary>
-    private IEnumerable<PendingEntry> Behind(SealedEntries seal, PendingKey after)
-    {
-        PendingEntry[] entries = (PendingEntry[])seal.Entries;
-        int at = Array.BinarySearch(entries, new PendingEntry(after, null), PendingEntry.ByKey);
-        for (at = at < 0 ? ~at : at + 1; at < entries.Length; at++)
-        {
-            if (!IsGone(seal.Number, entries[at].Key))
-            {
-                yield return entries[at];
-            }
-        }
-    }
+    private IEnumerable<PendingEntry> Behind(SealedEntries seal, PendingKey after) => ((SortedEntries)seal.Entries).After(after).Where(entry => !IsGone(seal.Number, entry.Key));
 
-    private void Set(in PendingEntry entry)
-    {
-        if (!newest.Add(entry))
-        {
-            Drop(entry.Key);
-            newest.Add(entry);
-        }
+    private void Set(in PendingEntry entry) => bytes += SizeOf(entry) - SizeOf(newest.Set(entry));
 
-        bytes += SizeOf(entry);
-    }
+    private void Drop(PendingKey key) => bytes -= SizeOf(newest.Remove(key));
 
-    private void Drop(PendingKey key)
-    {
-        if (newest.TryGetValue(new PendingEntry(key, null), out PendingEntry known))
-        {
-            newest.Remove(known);
-            bytes -= SizeOf(known);
-        }
-    }
-
-    private static int SizeOf(in PendingEntry entry) => EntryOverhead + (entry.Value?.Length ?? 0);
+    private static int SizeOf(PendingEntry? entry) => entry is { } there ? EntryOverhead + (there.Value?.Length ?? 0) : 0;
 }

@@ -54,7 +54,7 @@ public abstract class PendingSeals(Func<PendingKey, PendingKey, bool> isGone)
 
     /// <param name="entries">By rising key, none twice, at least one. Read by the thread that writes them.</param>
     /// <param name="last">No key among them is higher.</param>
-    private protected void Seal(IReadOnlyList<PendingEntry> entries, PendingKey last)
+    private protected void Seal(IReadOnlyCollection<PendingEntry> entries, PendingKey last)
     {
         unwritten.Add(new SealedEntries(++SealCount, entries));
         LastSealed = last > LastSealed ? last : LastSealed;

@@ -235,12 +235,14 @@ public sealed partial class SchedulePart : IStatePart
     /// </summary>
     private void FollowClock()
     {
-        PendingKey before = Delivered;
-        if (clock <= UnixMillis.None || before.First - clock.Value <= MaxAheadMillis)
+        if (clock > UnixMillis.None && Delivered.First - clock.Value > MaxAheadMillis)
         {
-            return;
+            ReturnFrom(Delivered);
         }
+    }
 
+    private void ReturnFrom(PendingKey before)
+    {
         (LateMessage Message, ReadOnlyMemory<byte> Batch)[] waiting = [.. late.Values.Select(one => (one, Entries.ValueOf(one.Key))).Where(static one => !one.Item2.IsEmpty)];
         if (Entries.TryReturn(ScheduleKeys.EndOf(clock)))
         {

@@ -72,8 +72,10 @@ internal sealed class PendingFile
         using ILogFile file = directory.Open(Name.ToString(), writable: false);
         for (int index = Math.Max(0, FindBlock(sound, after)); index < sound.Length; index++)
         {
-            foreach (PendingEntry entry in ReadBlock(file, sound[index]))
+            PendingKey? previous = null;
+            for (ReadOnlyMemory<byte> rest = ReadBytes(file, sound[index], GC.AllocateUninitializedArray<byte>(sound[index].Length)); !rest.IsEmpty;)
             {
+                previous = PendingLayout.TryTakeEntry(ref rest, out PendingEntry entry) && !(entry.Key <= previous) ? entry.Key : throw NotWritten(sound[index]);
                 if (entry.Key > after)
                 {
                     yield return entry;
@@ -153,9 +155,6 @@ internal sealed class PendingFile
     }
 
     private PendingBlock[] SoundBlocks() => blocks ?? throw new DamagedPendingException($"{directory.Path}/{Name}", "its header or its list of blocks is not whole");
-
-    private List<PendingEntry> ReadBlock(ILogFile file, in PendingBlock block) =>
-        PendingLayout.TryReadEntries(ReadBytes(file, block, new byte[block.Length])) ?? throw NotWritten(block);
 
     private ReadOnlyMemory<byte> ReadBytes(ILogFile file, in PendingBlock block, byte[] buffer)
     {

@@ -55,9 +55,9 @@ public sealed class PendingFiles : IDisposable
     {
         KeyFilter? filter = isSearched ? filters.Begin(entries) : null;
         using PendingFileWriter writer = new(directory, new PendingFileName(part, entries.Number, entries.Number), isSearched ? entries.Entries.Count : 0, filter);
-        for (int i = 0; i < entries.Entries.Count; i++)
+        foreach (PendingEntry entry in entries.Entries)
         {
-            writer.Add(entries.Entries[i]);
+            writer.Add(entry);
         }
 
         PendingFile written = writer.Finish();

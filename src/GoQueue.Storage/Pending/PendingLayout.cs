@@ -101,32 +101,21 @@ internal static class PendingLayout
         to.Advance(EntryHead + value.Length);
     }
 
-    /// <summary>The entries of a block whose checksum was right; null when they break a rule all the same. Their values are slices of it.</summary>
-    public static List<PendingEntry>? TryReadEntries(ReadOnlyMemory<byte> block)
+    /// <summary>Takes the first entry off a block whose checksum was right; false when it breaks a rule all the same. Its value is a slice of the block.</summary>
+    public static bool TryTakeEntry(ref ReadOnlyMemory<byte> block, out PendingEntry entry)
     {
-        List<PendingEntry> entries = [];
-        int size = block.Length;
-        while (!block.IsEmpty)
+        FieldReader from = new(block.Span);
+        PendingKey key = new(from.ReadInt64(), from.ReadInt64());
+        int length = from.ReadInt32();
+        if (from.IsBroken || length < Removed || length > block.Length - EntryHead)
         {
-            FieldReader from = new(block.Span);
-            PendingKey key = new(from.ReadInt64(), from.ReadInt64());
-            int length = from.ReadInt32();
-            if (from.IsBroken || length < Removed || length > block.Length - EntryHead || (entries.Count > 0 && key <= entries[^1].Key))
-            {
-                return null;
-            }
-
-            int valueLength = Math.Max(length, 0);
-            if (entries.Count == 0)
-            {
-                entries.Capacity = (size / (EntryHead + valueLength)) + 1; // most are as long as the first
-            }
-
-            entries.Add(new PendingEntry(key, length == Removed ? (ReadOnlyMemory<byte>?)null : block.Slice(EntryHead, valueLength)));
-            block = block[(EntryHead + valueLength)..];
+            entry = default;
+            return false;
         }
 
-        return entries;
+        entry = new PendingEntry(key, length == Removed ? (ReadOnlyMemory<byte>?)null : block.Slice(EntryHead, length));
+        block = block[(EntryHead + Math.Max(length, 0))..];
+        return true;
     }
 
     /// <summary>The value under a key, in a block whose checksum was right; null when it is not there. Nothing is copied.</summary>

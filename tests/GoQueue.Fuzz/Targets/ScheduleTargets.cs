@@ -92,9 +92,9 @@ internal sealed class ScheduleCallTarget : IFuzzTarget
 
     public IEnumerable<byte[]> Seeds { get; } =
     [
-        ScheduleOrder.Write([new DelayedMessage(Now, Message())]).Body.ToArray(),
-        ScheduleOrder.Write([new DelayedMessage(Now, Message())], knownPartitions: 3).Body.ToArray(),
-        ScheduleOrder.Write([new DelayedMessage(Now, Message())], producer: "ann"u8).Body.ToArray(),
+        ScheduleOrder.Write(new PooledBytes(0), [new DelayedMessage(Now, Message())]).Body.ToArray(),
+        ScheduleOrder.Write(new PooledBytes(0), [new DelayedMessage(Now, Message())], knownPartitions: 3).Body.ToArray(),
+        ScheduleOrder.Write(new PooledBytes(0), [new DelayedMessage(Now, Message())], producer: "ann"u8).Body.ToArray(),
         new ScheduleQuestion(new Offset(7), 10, "key"u8.ToArray()).ToOperation().Body.ToArray(),
         new RecurringOrder("daily", new ScheduleRule { Cron = "0 9 * * MON-FRI", TimeZone = "Europe/Berlin" }, Message()).ToOperation().Body.ToArray(),
         DelayDescription.Reply(3, 4, new LatenessCounts()).Body.ToArray(),
@@ -113,7 +113,7 @@ internal sealed class ScheduleCallTarget : IFuzzTarget
     {
         if (ScheduleOrder.Read(input, out int known, out byte[] producer) is { } order)
         {
-            Invariant.Check(input.SequenceEqual(ScheduleOrder.Write(order, known, producer).Body.Span), "an order is written back the same");
+            Invariant.Check(input.SequenceEqual(ScheduleOrder.Write(new PooledBytes(0), order, known, producer).Body.Span), "an order is written back the same");
         }
 
         if (ScheduleQuestion.Read(input) is { } question)

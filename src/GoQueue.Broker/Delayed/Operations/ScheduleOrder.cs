@@ -16,9 +16,10 @@ internal static class ScheduleOrder
 
     /// <param name="knownPartitions">Of the topic when the keys of the messages were in the partition; 0: the messages are for this one, whoever has their keys.</param>
     /// <param name="producer">Who publishes them, in UTF-8; empty when nobody says.</param>
-    public static PartitionOperation Write(IReadOnlyList<DelayedMessage> messages, int knownPartitions = 0, ReadOnlySpan<byte> producer = default)
+    /// <param name="to">Empty; holds the body.</param>
+    public static PartitionOperation Write(PooledBytes to, IReadOnlyList<DelayedMessage> messages, int knownPartitions = 0, ReadOnlySpan<byte> producer = default)
     {
-        ArrayBufferWriter<byte> to = new((3 * sizeof(int)) + producer.Length + messages.Sum(static message => MessageHead + message.Batch.Length));
+        to.GetSpan((3 * sizeof(int)) + producer.Length + messages.Sum(static message => MessageHead + message.Batch.Length));
         to.WriteInt32(messages.Count);
         foreach (DelayedMessage message in messages)
         {
@@ -38,7 +39,7 @@ internal static class ScheduleOrder
             to.WriteBlob(producer);
         }
 
-        return new PartitionOperation(OperationKind.ScheduleMessages, to.WrittenMemory);
+        return new PartitionOperation(OperationKind.ScheduleMessages, to.Memory);
     }
 
     public static IReadOnlyList<DelayedMessage>? Read(ReadOnlySpan<byte> body, out int knownPartitions, out byte[] producer)

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 using GoQueue.Broker.Requests;
 using GoQueue.Broker.Requests.Delayed;
@@ -41,7 +42,9 @@ internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, G
         int keyless = spread.Next(topic);
         (UnixMillis now, UnixMillis delaysFrom) = (UnixMillis.From(time), broker.Delayed.Now);
         SortedDictionary<(int Partition, int Alone), List<int>> together = [];
-        DelayedMessage[] messages = new DelayedMessage[request.Messages.Count];
+        (UnixMillis DueAt, Range Batch, IdHash Id)[] messages = new (UnixMillis, Range, IdHash)[request.Messages.Count];
+        using PooledBytes batches = new(0);
+        using RecordBatchBuilder builder = new();
         for (int i = 0; i < messages.Length; i++)
         {
             V1.Message message = request.Messages[i].Message ?? new V1.Message();
@@ -67,17 +70,25 @@ internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, G
                 throw Refusal.Of(PartitionLookup.Unknown(topic, partition));
             }
 
-            messages[i] = new DelayedMessage(DueAt(request.Messages[i], delaysFrom), MessageConversion.Encode(message, topic, now, id)) { Id = id.Length > 0 ? IdHash.Of(id) : IdHash.None };
+            (UnixMillis dueAt, int start) = (DueAt(request.Messages[i], delaysFrom), batches.Length);
+            batches.Write(MessageConversion.Encode(builder, message, topic, now, id));
+            messages[i] = (dueAt, start..batches.Length, id.Length > 0 ? IdHash.Of(id) : IdHash.None);
             (int, int) call = (partition, scheduleKey.Length > 0 && id.Length > 0 ? i : -1); // a repeat must not replace anything
-            together.TryAdd(call, []);
-            together[call].Add(i);
+            if (!together.TryGetValue(call, out List<int>? places))
+            {
+                together[call] = places = [];
+            }
+
+            places.Add(i);
         }
+
+        request.Messages.Clear(); // several objects each, which would be moved by every collection while the disk is waited for
 
         IDelayedRequests delayed = (await InAsync(request.Transaction, context)).By(context.GetHttpContext().Caller());
         V1.PublishResult[] results = new V1.PublishResult[messages.Length];
         foreach (((int partition, _), List<int> places) in together)
         {
-            DelayedMessage[] some = [.. places.Select(place => messages[place])];
+            DelayedMessage[] some = [.. places.Select(place => new DelayedMessage(messages[place].DueAt, batches.Memory[messages[place].Batch]) { Id = messages[place].Id })];
             PublishReceipt receipt = request.HasPartition || request.Transaction is not null
                 ? await delayed.ScheduleAsync(new TopicPartition(topic.Id, new PartitionIndex(partition)), some)
                 : await DelayedPlaces.ScheduleAsync(delayed, topic, new PartitionIndex(partition), some, now);

@@ -11,25 +11,24 @@ namespace GoQueue.Server.Grpc.Services;
 internal static class MessageConversion
 {
     /// <exception cref="global::Grpc.Core.RpcException">A field makes no sense, or the topic does not take a message of this size.</exception>
+    /// <param name="builder">Is reset, and holds the batch.</param>
     /// <param name="messageId">In UTF-8, checked; empty for none.</param>
-    public static byte[] Encode(V1.Message message, TopicImage topic, UnixMillis now, ReadOnlySpan<byte> messageId = default)
+    public static ReadOnlySpan<byte> Encode(RecordBatchBuilder builder, V1.Message message, TopicImage topic, UnixMillis now, ReadOnlySpan<byte> messageId = default)
     {
         if ((uint)message.Priority > (uint)PriorityLane.Background || message.TimestampMs < 0)
         {
             throw Refusal.Of(ErrorCode.InvalidArgument, $"priority {(int)message.Priority} and timestamp {message.TimestampMs}: use 0 to {(int)PriorityLane.Background}, and a time after 1970 or 0");
         }
 
-        using RecordBatchBuilder builder = new();
         builder.Reset(lane: (PriorityLane)message.Priority);
-        RecordHeader[] headers = [.. message.Headers.Select(static header => new RecordHeader(header.Key, header.Value.Memory)), .. OwnerOf(message)];
+        RecordHeader[] headers = message.Headers.Count == 0 ? OwnerOf(message) : [.. message.Headers.Select(static header => new RecordHeader(header.Key, header.Value.Memory)), .. OwnerOf(message)];
         if (!builder.TryAppend(
             message.TimestampMs == 0 ? now : new UnixMillis(message.TimestampMs), message.Key.Span, !message.HasKey, message.Value.Span, !message.HasValue, headers, topic.Settings.MaxMessageBytes, messageId))
         {
             throw Refusal.Of(ErrorCode.MessageTooLarge, $"a message does not fit into the {topic.Settings.MaxMessageBytes} bytes that topic {topic.Name} allows");
         }
 
-        using SharedBuffer batch = builder.Build();
-        return batch.Span.ToArray();
+        return builder.BuildInPlace();
     }
 
     private static RecordHeader[] OwnerOf(V1.Message message) => message.FairnessKey.Length > 0 ? [RecordHeader.OfText(FairnessKey.HeaderName, message.FairnessKey)] : [];

@@ -1,5 +1,6 @@
 using GoQueue.Broker.Requests.Delayed;
 using GoQueue.Core;
+using GoQueue.Core.Records;
 using GoQueue.Metadata.Topics;
 using GoQueue.Metadata.Access;
 using GoQueue.Server.Access;
@@ -20,7 +21,8 @@ internal sealed class ScheduleService(BrokerPorts broker, TimeProvider time) : V
     {
         TopicImage topic = broker.Describe(request.Topic).OrRefuse();
         PartitionIndex? partition = request.HasPartition ? PartitionLookup.Find(broker, request.Topic, request.Partition).OrRefuse().Partition.Partition : null;
-        byte[] message = MessageConversion.Encode(request.Message ?? new V1.Message(), topic, UnixMillis.From(time));
+        using RecordBatchBuilder builder = new();
+        byte[] message = MessageConversion.Encode(builder, request.Message ?? new V1.Message(), topic, UnixMillis.From(time)).ToArray();
         ScheduleDescription schedule = (await broker.Schedules.By(context.GetHttpContext().Caller().Author).CreateAsync(topic, request.Name, RuleOf(request.Rule), partition, message, context.CancellationToken)).OrRefuse();
         return new V1.SchedulesCreateResponse { Schedule = ToWire(topic, schedule) };
     }
