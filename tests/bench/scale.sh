@@ -19,12 +19,15 @@ scale_partitions() {
 }
 
 scale_load() {
-  local partitions curve=''
+  local partitions raw curve=''
   for partitions in 1 10 100 1000; do
     fresh && bench produce --partitions $partitions --duration "${seconds}s" --warm-up 4s >"$scratch/scale.json" || return 1
     curve+="${curve:+; }$partitions: $(of '.[0] | "\(.resources.serverCpuSecondsPerMillion * 10 | round / 10) s at \(.result.messagesPerSecond) msg/s in batches of \(.result.messagesPerBatch)"' "$scratch/scale.json")"
   done
-  row 'processor time of the broker for a million messages, by partitions' "$curve" 'flat within 30 %' '1 KiB, flushed before ack, 1 producer that sends to each partition in turn, as fast as it goes'
+  stop_broker
+  raw=$("$here/files-probe.py" "$data" 1000 20480 | jq -r '"\(.flushEach / 20) s for a million with a flush of each file, \(.flushAll / 20) s with one for all"')
+  row 'processor time of the broker for a million messages, by partitions' "$curve" 'flat within 30 %' \
+    "1 KiB, flushed before ack, 1 producer that sends to each partition in turn, as fast as it goes. Raw writes of 20 messages into each of 1,000 files take $raw"
 }
 
 scale_log() {

@@ -29,7 +29,7 @@ secured() { # name, file of the key or none, command and its arguments
 }
 
 secured_load() { # name, file of the key or none: one run
-  secured "$1" "$2" bench produce --topic load --duration "${seconds}s" --server-pid "${secured_pid[$1]}"
+  sleep "$pause" && secured "$1" "$2" bench produce --topic load --duration "${seconds}s" --server-pid "${secured_pid[$1]}"
 }
 
 security() { side_by_side security_costs; }
@@ -65,7 +65,7 @@ security_costs() {
   share() { of "map(.result.messagesPerSecond) | sort | .[length / 2 | floor] * 1000 / $plain | round / 10" "$scratch/security.$1"; }
   spent() { of 'map(.resources.serverCpuSecondsPerMillion) | sort | .[length / 2 | floor] * 100 | round / 100' "$scratch/security.$1"; }
   local how="1 KiB, acks all, flushed before ack, 3 partitions, brokers in turns, medians of $((2 * repeats)) runs"
-  row 'publish with TLS' "$(share tls) % of plain" '70 %' "$how; $(median .result.messagesPerSecond "$scratch/security.tls") and $(median .result.messagesPerSecond "$scratch/security.plain") msg/s; broker $(spent tls) and $(spent plain) CPU s per million"
+  row 'publish with TLS' "$(share tls) % of plain" '70 %' "$how; $(median .result.messagesPerSecond "$scratch/security.tls") and $(median .result.messagesPerSecond "$scratch/security.plain") msg/s; broker $(spent tls) and $(spent plain) CPU s per million; with TLS $(busy "$scratch/security.tls"), without $(busy "$scratch/security.plain")"
   row 'publish with a key and 101 rules' "$(share acl) % of plain" '97 %' "the same; $(median .result.messagesPerSecond "$scratch/security.acl") msg/s; broker $(spent acl) CPU s per million"
   secured_stop
 }

@@ -43,7 +43,7 @@ internal static class BannedSymbols
         new(
             "GoQueue.Storage",
             "GoQueue.Storage.Directories.PhysicalLogDirectory",
-            ["T:System.IO.Directory", "T:System.IO.DirectoryInfo", "T:System.IO.File", "T:System.IO.FileInfo", "T:System.IO.RandomAccess"],
+            ["T:System.IO.Directory", "T:System.IO.Enumeration.FileSystemEntry", "T:System.IO.File", "T:System.IO.FileInfo", "T:System.IO.RandomAccess"],
             "the disk behind ILogDirectory; the simulator brings another"),
         new("GoQueue.Storage", "GoQueue.Storage.Directories.PhysicalLogFile", ["T:System.IO.RandomAccess"], "a file of PhysicalLogDirectory"),
         new("GoQueue.Storage", "GoQueue.Storage.Directories.DirectWriter", ["T:System.IO.RandomAccess"], "the end of a PhysicalLogFile, read back once"),
