@@ -23,6 +23,7 @@ internal sealed class WrongClocks(int nodes)
     private const long Doubt = 65 * Second;
 
     private readonly Dictionary<int, long> wrong = []; // since when
+    private readonly HashSet<int> making = []; // a drift is said to have begun only when it is 5 s off: before that its node goes by it
     private int others;
     private bool isBelieved;
     private long earlyUntil = -1;
@@ -33,12 +34,23 @@ internal sealed class WrongClocks(int nodes)
 
     public void Observe(HistoryEvent seen)
     {
-        if (seen.Value is not NemesisValue fault || fault.Edge == FaultEdge.Making)
+        if (seen.Value is not NemesisValue fault)
         {
             return;
         }
 
         bool isClock = fault.Fault.StartsWith("clock-", StringComparison.Ordinal);
+        if (fault.Edge == FaultEdge.Making)
+        {
+            if (isClock)
+            {
+                making.Add(fault.Number);
+            }
+
+            return;
+        }
+
+        making.Remove(fault.Number);
         bool begins = fault.Edge == FaultEdge.Begin;
         bool wereMostWrong = AreMostWrong;
         if (!isClock)
@@ -63,7 +75,7 @@ internal sealed class WrongClocks(int nodes)
 
     /// <summary>A message may come so much too early.</summary>
     public bool MayBeEarly(long time, long by) =>
-        isBelieved || time < earlyUntil || (AreMostWrong && wrong.Values.Any(since => time - since > Believed)) || (by < Uncorrected && (wrong.Count > 0 || time < slightlyEarlyUntil));
+        isBelieved || time < earlyUntil || (AreMostWrong && wrong.Values.Any(since => time - since > Believed)) || (by < Uncorrected && (wrong.Count + making.Count > 0 || time < slightlyEarlyUntil));
 
     /// <summary>A message may come late.</summary>
     public bool MayBeLate(long time) => wrong.Count > 0 || time < lateUntil;

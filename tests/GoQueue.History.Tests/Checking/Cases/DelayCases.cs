@@ -20,6 +20,11 @@ internal static class DelayCases
             .Configure(static run => run with { Nodes = 3 }).Schedule(0, "0-0", 99 * Second).Fault(1, FaultEdge.Begin, fault: "clock-drift").Fault(2, FaultEdge.Begin, fault: "clock-drift").Poll(1, "5=0-0", from: 5)),
         Shown("D1", "by a wrong clock, not so far off that others count", static h => h
             .Configure(static run => run with { Nodes = 3 }).Schedule(0, "0-0", 5 * Second).Fault(1, FaultEdge.Begin, fault: "clock-drift").Poll(1, "5=0-0", from: 5)),
+        Shown("D1", "by a clock that drifts, and is not far enough off to be seen", static h => h
+            .Configure(static run => run with { Nodes = 3 }).Schedule(0, "0-0", Second).Fault(1, FaultEdge.Making, fault: "clock-drift").Poll(1, "5=0-0", from: 5)),
+        Flagged("D1", "by more than such a clock explains", static h => h
+            .Configure(static run => run with { Nodes = 3 }).Schedule(0, "0-0", 99 * Second).Fault(1, FaultEdge.Making, fault: "clock-drift").Poll(1, "5=0-0", from: 5)),
+        Flagged("D1", "while another fault is being made", static h => h.Schedule(0, "0-0", Second).Fault(1, FaultEdge.Making).Poll(1, "5=0-0", from: 5)),
 
         Flagged("D2", "due, and nowhere", static h => h.Schedule(0, "0-0", Second).Wait(2000).Pending().Final("", 9)),
         Clean("D2", "delivered, and retired before anybody read it", static h => h.Schedule(0, "0-0", Second).Wait(2000).Pending().Final("", 9, start: 7)),
