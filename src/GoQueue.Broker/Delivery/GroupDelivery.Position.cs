@@ -11,23 +11,46 @@ internal sealed partial class GroupDelivery
 {
     private static readonly TimeSpan CommitWait = TimeSpan.FromSeconds(1);
 
+    private readonly List<Task> commits = []; // under way, under the gate
+
     /// <summary>None when committed. After a reset this object is not to be used again: the next one begins with what the log says.</summary>
     /// <param name="transaction">Null: at once.</param>
     public async ValueTask<Error> CommitAsync(PositionOrder order, ProducerIdentity? transaction)
     {
+        if (order.IsReset)
+        {
+            // No commit of an owner before comes behind the reset.
+            return await TakeEpochAsync(order.Epoch) is { Code: not (ErrorCode.None or ErrorCode.FencedMember) } unproved ? unproved : await StoreAsync(order, transaction);
+        }
+
+        TaskCompletionSource done = new(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (gate)
         {
-            if (order.Epoch < leases.Epoch && !order.IsReset)
+            if (order.Epoch < leases.Epoch)
             {
                 return Fenced(order.Epoch);
             }
+
+            commits.Add(done.Task);
         }
 
-        if (order.IsReset && await TakeEpochAsync(order.Epoch) is { Code: not (ErrorCode.None or ErrorCode.FencedMember) } unproved)
+        try
         {
-            return unproved; // no commit of an owner before comes behind the reset
+            return await StoreAsync(order, transaction);
         }
+        finally
+        {
+            lock (gate)
+            {
+                commits.Remove(done.Task);
+            }
 
+            done.SetResult();
+        }
+    }
+
+    private async ValueTask<Error> StoreAsync(PositionOrder order, ProducerIdentity? transaction)
+    {
         if (order.Next > partition.HighWatermark)
         {
             // A new leader may know less than what the consumer has read (R8), and one that was deposed does: only an end that is proved refuses for good.

@@ -252,6 +252,7 @@ internal sealed partial class GroupDelivery(GroupId group, GroupLeases leases, I
             return opened.Error;
         }
 
+        Task[] older;
         lock (gate)
         {
             if (epoch > leases.Epoch)
@@ -261,8 +262,11 @@ internal sealed partial class GroupDelivery(GroupId group, GroupLeases leases, I
                     leases.GiveBack(run);
                 }
             }
+
+            older = [.. commits];
         }
 
+        await TaskWaiting.AllAsync(older); // they say where the new owner begins
         return default;
     }
 

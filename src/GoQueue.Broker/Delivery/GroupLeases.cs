@@ -32,6 +32,7 @@ internal sealed partial class GroupLeases
     private readonly Queue<long> endedInOrder = new();
     private readonly int[] inFlightIn = new int[5]; // by lane
     private readonly OffsetRange[] settledAhead; // stays: a lane may look at what lies before the next message of the others
+    private Offset committed = Offset.Zero; // what a poll is reading when a commit passes it is nowhere here, and may come back later
 
     /// <param name="next">Everything before it is settled.</param>
     /// <param name="settledAhead">Ranges behind that are settled, in order.</param>
@@ -214,6 +215,7 @@ internal sealed partial class GroupLeases
     /// <summary>Everything below the position is settled, whoever has it. What was leased of it.</summary>
     public IReadOnlyList<MessageRun> SettleBelow(Offset position)
     {
+        committed = Offset.Max(committed, position);
         List<MessageRun> leased = [];
         foreach (Lease lease in deliveries.Values.SelectMany(parts => parts).Where(lease => lease.First < position).ToArray())
         {
@@ -227,11 +229,7 @@ internal sealed partial class GroupLeases
         waiting.Clear();
         foreach ((MessageRun run, TimeSpan until) in all)
         {
-            int below = (int)Math.Clamp(position - run.First, 0, run.Count);
-            if (below < run.Count)
-            {
-                Enqueue(run with { First = run.First + below, Count = run.Count - below }, until);
-            }
+            Enqueue(run, until);
         }
 
         EndBelow(position);
@@ -281,7 +279,14 @@ internal sealed partial class GroupLeases
         Counted = null;
     }
 
-    private void Enqueue(in MessageRun run, TimeSpan until) => waiting.Enqueue(run, until);
+    private void Enqueue(in MessageRun run, TimeSpan until)
+    {
+        int below = (int)Math.Clamp(committed - run.First, 0, run.Count);
+        if (below < run.Count)
+        {
+            waiting.Enqueue(run with { First = run.First + below, Count = run.Count - below }, until);
+        }
+    }
 
     private void TakeBack(Lease lease)
     {

@@ -139,6 +139,23 @@ public sealed class GroupLeasesTests
         Assert.Equal(new Offset(20), leases.Next);
     }
 
+    /// <summary>A poll had taken them and was reading their bytes when the commit came.</summary>
+    [Fact]
+    public void O5_what_comes_back_from_below_a_commit_is_not_delivered_again()
+    {
+        GroupLeases leases = new(new Offset(10), 3, []);
+        leases.GiveBack(Run(0, 10));
+        Assert.True(leases.TryTakeWaiting(TimeSpan.Zero, 10, out MessageRun taken));
+
+        leases.SettleBelow(new Offset(7));
+        leases.GiveBack(taken with { Count = 4 });
+        leases.GiveBack(taken with { First = new Offset(4), Count = 6 });
+
+        Assert.True(leases.TryTakeWaiting(TimeSpan.Zero, 10, out MessageRun left));
+        Assert.Equal(Run(7, 3), left);
+        Assert.False(leases.HasWaiting(TimeSpan.Zero));
+    }
+
     [Fact]
     public void A_newer_assignment_gets_what_the_one_before_it_had_leased()
     {

@@ -1,8 +1,8 @@
 using System.Diagnostics.Metrics;
-using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Requests;
 using GoQueue.Broker.Requests.Delayed;
 using GoQueue.Broker.Requests.Groups;
@@ -16,6 +16,7 @@ using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Quorum;
 using GoQueue.Metadata.Topics;
+using GoQueue.Replication;
 using GoQueue.Storage.Directories;
 using GoQueue.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -95,6 +96,9 @@ internal sealed class TestBroker : IAsyncDisposable
     public ISchemaRequests Schemas => node.Schemas;
 
     public ITraceRequests Traces => node.Traces;
+
+    /// <summary>For a delivery beside the broker's own, of a group without dead letters.</summary>
+    public DeliveryServices NewDeliveryServices() => new(metadata, BrokerSide(), null!, new SplitParents(metadata, () => node.Routes), new ReplicaOptions());
 
     public PartitionLoop LoopOf(TopicPartition partition) => node.Replicas.Single(replica => replica.Partition == partition);
 
