@@ -14,9 +14,11 @@ internal sealed class Http2Peer(int pieceBytes = int.MaxValue) : Stream
     private readonly MemoryStream toClient = new();
     private readonly MemoryStream fromClient = new();
     private readonly SemaphoreSlim came = new(0);
+    private readonly TaskCompletionSource closing = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Http2Connection? connection;
     private int taken;
     private bool isClosed;
+    private bool isReading = true;
 
     /// <summary>A first piece of its own size, to cut at any one place.</summary>
     public int FirstPieceBytes { get; set; }
@@ -105,6 +107,15 @@ internal sealed class Http2Peer(int pieceBytes = int.MaxValue) : Stream
         came.Release();
     }
 
+    /// <summary>From now on a write of the client waits until the connection ends.</summary>
+    public void StopReading()
+    {
+        lock (gate)
+        {
+            isReading = false;
+        }
+    }
+
     /// <summary>Ends the connection after what was sent.</summary>
     public void Hang()
     {
@@ -113,6 +124,7 @@ internal sealed class Http2Peer(int pieceBytes = int.MaxValue) : Stream
             isClosed = true;
         }
 
+        closing.TrySetResult();
         came.Release();
     }
 
@@ -150,9 +162,8 @@ internal sealed class Http2Peer(int pieceBytes = int.MaxValue) : Stream
         lock (gate)
         {
             fromClient.Write(buffer.Span);
+            return isReading ? ValueTask.CompletedTask : new ValueTask(closing.Task);
         }
-
-        return ValueTask.CompletedTask;
     }
 
     protected override void Dispose(bool disposing)

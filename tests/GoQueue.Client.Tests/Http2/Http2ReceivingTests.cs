@@ -213,6 +213,16 @@ public sealed class Http2ReceivingTests
         Assert.Contains("headers", (await Assert.ThrowsAsync<Http2Violation>(() => opening)).Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_server_that_asks_on_and_on_and_reads_nothing_is_left()
+    {
+        Http2Peer peer = new();
+        using Http2Connection connection = await peer.ConnectAsync();
+        peer.StopReading();
+        peer.Send([.. Enumerable.Repeat(Frame(6, 0, 0, new byte[8]), 40_000).SelectMany(ping => ping)]);
+        await Eventually.TrueAsync(() => peer.IsClosed, "the client ends the connection");
+    }
+
     private static async Task AssertAnswersAsync(Http2Peer peer, byte[] response, byte[][]? expected = null)
     {
         using Http2Connection connection = await peer.ConnectAsync();
@@ -245,7 +255,7 @@ public sealed class Http2ReceivingTests
             byte[] part = body[at..Math.Min(body.Length, at + maxDataBytes)];
             int padding = part.Length % 256;
             response.Write(count % 3 == 0 ? Frame(0, 8, 1, [(byte)padding, .. part, .. new byte[padding]]) : Frame(0, 0, 1, part));
-            if (count % 5 == 0)
+            if (count % 5 == 0 && count < 5000) // more pings at once may count as a flood
             {
                 response.Write([.. Frame(6, 0, 0, new byte[8]), .. Frame(0xbe, 0xff, 1, [1, 2, 3]), .. Frame(0, 0, 1), .. Frame(4, 0, 0, Setting(3, 10)), .. Frame(2, 0, 1, new byte[5])]);
             }
