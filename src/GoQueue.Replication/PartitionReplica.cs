@@ -58,9 +58,15 @@ public sealed partial class PartitionReplica(NodeId self, ReplicaOptions options
     }
 
     /// <summary>The log grew; what is new is not durable yet.</summary>
-    public void LogAppended(Offset logEnd)
+    public void LogAppended(Offset logEnd, TimeSpan now)
     {
         Invariant.Check(logEnd >= LogEnd, "a log grows between truncations", LogEnd.Value, logEnd.Value);
+        foreach (FollowerProgress follower in followers)
+        {
+            // R9: a member that has everything does not say so again. It was level until now, however long ago it said it.
+            follower.CaughtUpAt = follower.View.IsInSync && follower.DurableEnd >= LogEnd ? now : follower.CaughtUpAt;
+        }
+
         isAnswerWanted &= logEnd == LogEnd;
         LogEnd = logEnd;
     }

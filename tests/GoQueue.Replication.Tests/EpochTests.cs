@@ -200,7 +200,7 @@ public sealed class EpochTests
         Answer(follower, own, EpochEnd.Undefined, highWatermark: 9);
         Assert.True(follower.AdvanceAsFollower());
         Assert.Equal(new Offset(5), follower.HighWatermark);
-        follower.LogAppended(new Offset(8));
+        follower.LogAppended(new Offset(8), Fixtures.Start);
         Assert.Equal(new Offset(5), follower.HighWatermark);
         Assert.True(follower.LogBecameDurable(new Offset(8), Start));
         Assert.Equal(new Offset(8), follower.HighWatermark);

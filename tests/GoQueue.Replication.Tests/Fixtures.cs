@@ -67,7 +67,7 @@ internal sealed class LeaderScene
             Log.Append(View.LeaderEpoch.Value, 100 + index);
         }
 
-        Replica.LogAppended(new Offset(Log.End));
+        Replica.LogAppended(new Offset(Log.End), Now);
         if (flush)
         {
             Log.Flush();

@@ -19,7 +19,7 @@ public sealed partial class LeaderTests
             scene.Append(1000);
             scene.Fetch(N2, before); // level with the end of its last fetch, 1000 behind now
             scene.Replica.Tick(scene.Now);
-            Assert.Equal(second >= 10, scene.Replica.PendingProposal is not null);
+            Assert.Equal(second > 10, scene.Replica.PendingProposal is not null); // n3 was level until the first append
         }
 
         Assert.Equal([N1, N2], scene.Replica.PendingProposal!.InSync.Select(member => member.Node));
@@ -34,6 +34,26 @@ public sealed partial class LeaderTests
         scene.Now += TimeSpan.FromHours(1);
         scene.Replica.Tick(scene.Now);
         Assert.Null(scene.Replica.PendingProposal);
+    }
+
+    [Fact]
+    public void R9_the_window_of_a_follower_begins_when_it_first_lacks_something_however_long_nothing_was_written()
+    {
+        LeaderScene scene = new();
+        scene.Fetch(N2, 5);
+        scene.Fetch(N3, 5);
+        scene.Now += TimeSpan.FromHours(1);
+        scene.Append(1);
+        scene.Now += TimeSpan.FromSeconds(9);
+        scene.Append(1); // gives no more time
+        scene.Replica.Tick(scene.Now);
+        Assert.False(scene.Replica.LacksCaughtUp(scene.Now));
+        Assert.Null(scene.Replica.PendingProposal);
+
+        scene.Fetch(N2, 7);
+        scene.Now += TimeSpan.FromSeconds(2);
+        scene.Replica.Tick(scene.Now);
+        Assert.Equal([N1, N2], scene.Replica.PendingProposal!.InSync.Select(member => member.Node));
     }
 
     [Fact]
@@ -127,9 +147,9 @@ public sealed partial class LeaderTests
         scene.Fetch(N2, 6);
         scene.Now += TimeSpan.FromSeconds(6);
         Assert.True(scene.Replica.HasEnoughInSync, "the metadata still counts three");
-        Assert.False(scene.Replica.LacksCaughtUp(scene.Now)); // n2 was level 6 s ago, n3 is out
+        Assert.False(scene.Replica.LacksCaughtUp(scene.Now)); // n2 is level, n3 is out
         scene.Append(1);
-        scene.Now += TimeSpan.FromSeconds(5);
+        scene.Now += TimeSpan.FromSeconds(11);
         Assert.True(scene.Replica.LacksCaughtUp(scene.Now));
         scene.Fetch(N3, 7);
         Assert.False(scene.Replica.LacksCaughtUp(scene.Now)); // one of two is enough for a minimum of two
@@ -144,7 +164,9 @@ public sealed partial class LeaderTests
         scene.Now += TimeSpan.FromHours(1);
         Assert.False(scene.Replica.LacksCaughtUp(scene.Now));
         scene.Append(1);
-        Assert.True(scene.Replica.LacksCaughtUp(scene.Now)); // nobody was level in the window any more; the next fetch tells
+        Assert.False(scene.Replica.LacksCaughtUp(scene.Now));
+        scene.Now += TimeSpan.FromSeconds(11);
+        Assert.True(scene.Replica.LacksCaughtUp(scene.Now));
         scene.Fetch(N2, 6);
         Assert.False(scene.Replica.LacksCaughtUp(scene.Now));
     }

@@ -46,7 +46,7 @@ public sealed class ShippingTests
         Assert.True(replica.MayAdopt(asked.LeaderEpoch, new Offset(5)));
         Assert.False(replica.MayAdopt(asked.LeaderEpoch, new Offset(4)));
         Assert.False(replica.MayAdopt(new LeaderEpoch(asked.LeaderEpoch.Value - 1), new Offset(5)));
-        replica.LogAppended(new Offset(6)); // a fetch brought something meanwhile
+        replica.LogAppended(new Offset(6), Fixtures.Start); // a fetch brought something meanwhile
         Assert.False(replica.MayAdopt(asked.LeaderEpoch, new Offset(5)));
         Assert.False(replica.MayAdopt(asked.LeaderEpoch, new Offset(6))); // not durable yet: what is adopted behind it would count
         replica.LogBecameDurable(new Offset(6), Start);

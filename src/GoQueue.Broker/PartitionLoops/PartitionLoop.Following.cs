@@ -76,7 +76,7 @@ internal sealed partial class PartitionLoop
         }
 
         fold.Fetched(run.Slice.Span, before);
-        CarryOut(Cell.Appended(partitionLog.EndOffset, ordered));
+        CarryOut(Cell.Appended(partitionLog.EndOffset, ordered, Now));
         hasFetched |= partitionLog.EndOffset > before;
         metrics.Replicated(run.Slice.Length);
     }

@@ -200,7 +200,7 @@ internal sealed partial class PartitionLoop
 
         fold.KeepPending();
         TraceGroup();
-        CarryOut(Cell.Appended(partitionLog.EndOffset, ordered));
+        CarryOut(Cell.Appended(partitionLog.EndOffset, ordered, Now));
         Listeners.Appended();
         BecomeDurable();
         ScheduleWorkBeside();

@@ -71,7 +71,7 @@ internal sealed partial class PartitionLoop
         }
 
         fold.Adopted(from);
-        CarryOut(Cell.Appended(partitionLog.EndOffset, ordered));
+        CarryOut(Cell.Appended(partitionLog.EndOffset, ordered, Now));
         hasFetched = true; // counted, and told to the leader, at the end of this turn's commands
         metrics.Replicated(incoming.Described.SizeBytes);
         Log.SegmentAdopted(log, Partition, from, partitionLog.EndOffset, incoming.Described.SizeBytes);

@@ -103,7 +103,7 @@ internal sealed partial class ReplicaCell
 
     /// <summary>The log grew; what is new is not durable yet.</summary>
     /// <param name="ordered">Publishes in it that are to be answered, and repeats of older ones. Taken over: the list is empty afterwards.</param>
-    public ReplicaEffects Appended(Offset logEnd, List<PublishOperation> ordered)
+    public ReplicaEffects Appended(Offset logEnd, List<PublishOperation> ordered, TimeSpan now)
     {
         lock (gate)
         {
@@ -113,7 +113,7 @@ internal sealed partial class ReplicaCell
             }
 
             ordered.Clear();
-            replica.LogAppended(logEnd);
+            replica.LogAppended(logEnd, now);
             return Settle(moved: false);
         }
     }

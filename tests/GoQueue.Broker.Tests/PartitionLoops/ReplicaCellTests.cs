@@ -82,7 +82,7 @@ public sealed class ReplicaCellTests
         operation.WaitsFor = new Offset(end);
         Task<PublishReceipt> answer = operation.Answer().AsTask();
         List<PublishOperation> ordered = [operation];
-        cell.Appended(new Offset(end), ordered);
+        cell.Appended(new Offset(end), ordered, Now);
         Assert.Empty(ordered);
         return answer;
     }

@@ -202,7 +202,7 @@ internal sealed partial class ReplicationModel
             node.Awaiting.Add((node.Log.End, nextValue));
         }
 
-        node.Replica.LogAppended(new Offset(node.Log.End));
+        node.Replica.LogAppended(new Offset(node.Log.End), now);
         if (options.Has(DeliberateBugs.AckBeforeFlush))
         {
             node.Replica.LogBecameDurable(new Offset(node.Log.End), now);
@@ -297,7 +297,7 @@ internal sealed partial class ReplicationModel
                 follower.Log.Append(epoch, value);
             }
 
-            follower.Replica.LogAppended(new Offset(follower.Log.End));
+            follower.Replica.LogAppended(new Offset(follower.Log.End), now);
             if (data.Count == 0)
             {
                 follower.Replica.AdvanceAsFollower();
