@@ -6,17 +6,18 @@ const { Kafka, logLevel, CompressionTypes } = require('kafkajs')
 const servers = process.argv[2].split(',')
 const kafka = new Kafka({ clientId: 'judge', brokers: servers, logLevel: logLevel.NOTHING, retry: { retries: 8 } })
 
-async function until(what, isThere, seconds = 20) {
+async function until(what, isThere, seconds = 60) {
   for (const end = Date.now() + seconds * 1000; Date.now() < end; await new Promise(done => setTimeout(done, 50))) {
     if (await isThere()) return
   }
   throw new Error(`not within ${seconds} s: ${what}`)
 }
 
+// Any node is asked about topics, and hears of a change a moment after the one that made it.
 async function administrate(admin) {
   assert.equal(await admin.createTopics({ topics: [{ topic: 'js', numPartitions: 4, replicationFactor: 3, configEntries: [{ name: 'retention.ms', value: '3600000' }] }] }), true)
   assert.equal(await admin.createTopics({ topics: [{ topic: 'js' }] }), false, 'a second time')
-  assert.ok((await admin.listTopics()).includes('js'))
+  await until('the topic is listed', async () => (await admin.listTopics()).includes('js'))
   const { brokers, controller } = await admin.describeCluster()
   assert.equal(brokers.length, 3)
   assert.ok(brokers.some(one => one.nodeId === controller))
@@ -25,7 +26,7 @@ async function administrate(admin) {
   assert.deepEqual([retention.configValue, retention.isDefault], ['3600000', false])
   await admin.alterConfigs({ validateOnly: false, resources: [{ type: 2, name: 'js', configEntries: [{ name: 'retention.ms', value: '7200000' }] }] })
   await admin.createPartitions({ topicPartitions: [{ topic: 'js', count: 6 }] })
-  assert.equal((await admin.fetchTopicMetadata({ topics: ['js'] })).topics[0].partitions.length, 6)
+  await until('it has six partitions', async () => (await admin.fetchTopicMetadata({ topics: ['js'] })).topics[0].partitions.length === 6)
 }
 
 async function consume(groupId, into) {

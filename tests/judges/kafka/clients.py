@@ -19,10 +19,15 @@ assert old.flush(20) == 0
 
 def read(count):
     """As a member of a group that commits: the broker notes that in the partitions, and nobody must be shown it."""
-    consumer = KafkaConsumer("py", bootstrap_servers=servers, group_id="py-group", auto_offset_reset="earliest", auto_commit_interval_ms=100, consumer_timeout_ms=2500)
-    values = [message.value for message in consumer]
-    for partition in consumer.assignment():
-        assert consumer.position(partition) == consumer.end_offsets([partition])[partition], "it came to the end"
+    consumer = KafkaConsumer("py", bootstrap_servers=servers, group_id="py-group", auto_offset_reset="earliest", auto_commit_interval_ms=100)
+    values = []
+    deadline = time.monotonic() + 60
+    quiet = 0  # polls without a message, in which it commits and reads past what that wrote
+    while len(values) < len(count) or quiet < 5 or any(consumer.position(partition) != end for partition, end in consumer.end_offsets(list(consumer.assignment())).items()):
+        assert time.monotonic() < deadline, f"it did not come to the end: {len(values)} messages"
+        more = [message.value for some in consumer.poll(200).values() for message in some]
+        values += more
+        quiet = 0 if more else quiet + 1
     consumer.close()
     assert sorted(int(value) for value in values) == count, f"{len(values)} messages, {len(count)} expected"
 
