@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 using GoQueue.Broker.Requests.Delayed;
 using GoQueue.Core;
@@ -21,7 +22,8 @@ internal static class ProducerHeader
 
     /// <summary>Replaces each batch by one with the header.</summary>
     /// <param name="producer">Empty: they stay as they are.</param>
-    public static void AddTo(Span<DelayedMessage> messages, ReadOnlySpan<byte> producer)
+    /// <param name="room">Empty; holds the new batches.</param>
+    public static void AddTo(DelayedMessage[] messages, ReadOnlySpan<byte> producer, PooledBytes room)
     {
         if (producer.IsEmpty)
         {
@@ -29,18 +31,24 @@ internal static class ProducerHeader
         }
 
         using RecordBatchBuilder builder = new();
-        foreach (ref DelayedMessage message in messages)
+        int[] starts = new int[messages.Length + 1];
+        for (int i = 0; i < messages.Length; i++)
         {
-            message = message with { Batch = With(builder, message.Batch.Span, producer) };
+            room.Write(With(builder, messages[i].Batch.Span, producer));
+            starts[i + 1] = room.Length;
+        }
+
+        for (int i = 0; i < messages.Length; i++) // only now the room stays where it is
+        {
+            messages[i] = messages[i] with { Batch = room.Memory[starts[i]..starts[i + 1]] };
         }
     }
 
     /// <summary>The same of one batch.</summary>
     public static ReadOnlyMemory<byte> AddTo(ReadOnlyMemory<byte> batch, ReadOnlySpan<byte> producer)
     {
-        Span<DelayedMessage> one = [new(UnixMillis.None, batch)];
-        AddTo(one, producer);
-        return one[0].Batch;
+        using RecordBatchBuilder builder = new();
+        return producer.IsEmpty ? batch : With(builder, batch.Span, producer).ToArray();
     }
 
     /// <summary>The batch as it was published, and who did that; null when it does not say.</summary>
@@ -62,7 +70,7 @@ internal static class ProducerHeader
         return (batch, null);
     }
 
-    private static byte[] With(RecordBatchBuilder builder, ReadOnlySpan<byte> batch, ReadOnlySpan<byte> producer)
+    private static ReadOnlySpan<byte> With(RecordBatchBuilder builder, ReadOnlySpan<byte> batch, ReadOnlySpan<byte> producer)
     {
         using RecordBatchReader reader = RecordBatchReader.OpenStored(batch);
         builder.Reset(lane: reader.Header.Lane);
@@ -71,6 +79,6 @@ internal static class ProducerHeader
             builder.TryAppendCopy(record.Timestamp, record, DelayHeaders.Producer, producer, int.MaxValue);
         }
 
-        return builder.BuildInPlace().ToArray();
+        return builder.BuildInPlace();
     }
 }

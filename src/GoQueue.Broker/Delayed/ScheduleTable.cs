@@ -36,14 +36,14 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
         ReadOnlySpan<byte> body = operation.Body.Span;
         return operation.Kind switch
         {
-            OperationKind.ScheduleMessages when ScheduleOrder.Read(body, out int knownPartitions, out byte[] producer) is { } messages => ScheduleAsync(partition, messages, knownPartitions, producer, transaction),
+            OperationKind.ScheduleMessages => ScheduleAsync(partition, operation, transaction),
             OperationKind.ListScheduled when ScheduleQuestion.Read(body) is { } question => ListAsync(partition, question),
             OperationKind.ChangeScheduled when ScheduleChange.Read(body) is { } change => ChangeAsync(partition, change, transaction),
             OperationKind.CreateSchedule when RecurringOrder.Read(body) is { } order => recurring.CreateAsync(partition, order),
             OperationKind.ListSchedules when RecurringQuestion.Read(body) is { } question => recurring.ListAsync(partition, question.Name),
             OperationKind.DeleteSchedule when RecurringQuestion.Read(body) is { } question => recurring.DeleteAsync(partition, question.Name),
             OperationKind.DescribeDelays when body.IsEmpty => DescribeAsync(partition),
-            _ => new(OperationReply.Refused(ErrorCode.MalformedRequest, $"operation {operation.Kind} with {body.Length} bytes is not known here")),
+            _ => new(Malformed(operation)),
         };
     }
 
@@ -56,26 +56,35 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
         }
     }
 
-    private async ValueTask<OperationReply> ScheduleAsync(PartitionLoop partition, IReadOnlyList<DelayedMessage> messages, int knownPartitions, byte[] producer, ProducerIdentity? transaction)
+    private static OperationReply Malformed(PartitionOperation operation) =>
+        OperationReply.Refused(ErrorCode.MalformedRequest, $"operation {operation.Kind} with {operation.Body.Length} bytes is not known here");
+
+    /// <summary>The batches stand in pooled bytes, which are good until this is over: an array for each would be moved by every collection while the disk is waited for.</summary>
+    private async ValueTask<OperationReply> ScheduleAsync(PartitionLoop partition, PartitionOperation operation, ProducerIdentity? transaction)
     {
+        using SharedBuffer body = SharedBuffer.CopyOf(operation.Body.Span);
+        if (ScheduleOrder.Read(body.Memory, out int knownPartitions, out byte[] producer) is not { } messages)
+        {
+            return Malformed(operation);
+        }
+
         if (full.RefuseDelayed(partition.Partition.Topic) is { } exceeded)
         {
             return OperationReply.Refused(exceeded);
         }
 
-        DelayedMessage[] passed = [.. messages];
-        for (int i = 0; i < passed.Length; i++)
+        for (int i = 0; i < messages.Length; i++)
         {
-            if (!(await PassAsync(partition, schemas, passed[i].Batch)).TryGet(out ReadOnlyMemory<byte> batch, out Error error))
+            if (!(await PassAsync(partition, schemas, messages[i].Batch)).TryGet(out ReadOnlyMemory<byte> batch, out Error error))
             {
                 return OperationReply.Refused(error);
             }
 
-            passed[i] = passed[i] with { Batch = batch };
+            messages[i] = messages[i] with { Batch = batch };
         }
 
-        ProducerHeader.AddTo(passed, producer);
-        messages = passed;
+        using PooledBytes withProducer = new(0);
+        ProducerHeader.AddTo(messages, producer, withProducer);
 
         LeaderEpoch leadership = partition.LeadingEpoch;
         if (leadership == LeaderEpoch.None)
@@ -92,7 +101,7 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
         long[] hashes = [.. keys.Select(static key => ScheduleKeys.HashOf(key))];
         if ((keys.Select(static key => DelayHeaders.WhyNotScheduleKey(key)).FirstOrDefault(static fault => fault is not null)
             ?? (hashes.Distinct().Count() < keys.Length ? "a schedule key stands twice in one request" : null)
-            ?? (messages.Count > 1 && messages.Any(static message => !message.Id.IsNone) ? "a message with a schedule key and an id is published alone" : null)) is { } wrong)
+            ?? (messages.Length > 1 && messages.Any(static message => !message.Id.IsNone) ? "a message with a schedule key and an id is published alone" : null)) is { } wrong)
         {
             return OperationReply.Refused(ErrorCode.InvalidArgument, wrong);
         }

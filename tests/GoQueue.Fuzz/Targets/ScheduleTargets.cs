@@ -111,7 +111,7 @@ internal sealed class ScheduleCallTarget : IFuzzTarget
 
     public void Run(ReadOnlySpan<byte> input)
     {
-        if (ScheduleOrder.Read(input, out int known, out byte[] producer) is { } order)
+        if (ScheduleOrder.Read(input.ToArray(), out int known, out byte[] producer) is { } order)
         {
             Invariant.Check(input.SequenceEqual(ScheduleOrder.Write(new PooledBytes(0), order, known, producer).Body.Span), "an order is written back the same");
         }

@@ -42,13 +42,16 @@ internal static class ScheduleOrder
         return new PartitionOperation(OperationKind.ScheduleMessages, to.Memory);
     }
 
-    public static IReadOnlyList<DelayedMessage>? Read(ReadOnlySpan<byte> body, out int knownPartitions, out byte[] producer)
+    /// <summary>The batches are parts of the body.</summary>
+    public static DelayedMessage[]? Read(ReadOnlyMemory<byte> body, out int knownPartitions, out byte[] producer)
     {
-        FieldReader from = new(body);
+        FieldReader from = new(body.Span);
         DelayedMessage[] messages = new DelayedMessage[from.ReadCount(MessageHead, int.MaxValue)];
         for (int i = 0; i < messages.Length; i++)
         {
-            messages[i] = new DelayedMessage(new UnixMillis(from.ReadNumber()), from.ReadBlob(int.MaxValue).ToArray()) { Id = new IdHash(from.ReadUInt32(), from.ReadInt64()) };
+            UnixMillis deliverAt = new(from.ReadNumber());
+            ReadOnlySpan<byte> batch = from.ReadBlob(int.MaxValue);
+            messages[i] = new DelayedMessage(deliverAt, body.Span.Overlaps(batch, out int at) ? body.Slice(at, batch.Length) : default) { Id = new IdHash(from.ReadUInt32(), from.ReadInt64()) };
         }
 
         bool hasMore = !from.IsAtEnd;
