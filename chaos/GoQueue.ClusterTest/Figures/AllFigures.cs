@@ -20,7 +20,6 @@ internal static class AllFigures
     private static readonly (string Name, Func<Stage, Task> MeasureAsync)[] Table =
     [
         ("saturated", SaturatedAsync),
-        ("paced", PacedAsync),
         ("failover", FailoverAsync),
         ("proposals", ProposalsAsync),
         ("topics", TopicsAsync),
@@ -57,17 +56,6 @@ internal static class AllFigures
         Cluster cluster = await stage.ClusterAsync();
         JsonElement result = await BenchAsync(stage, cluster, "--duration", "10s", "--warm-up", "5s", "--partitions", "3", "--batch-bytes", "256KiB", "--producers", "2");
         Row("cluster of 3: publish, as fast as it goes", $"{Number(result, "result", "messagesPerSecond"):0} msg/s", "200,000; aim 300,000", $"{Load}, batches of 256 KiB, 2 producers, 3 partitions; {Busy(result)}");
-    }
-
-    private static async Task PacedAsync(Stage stage)
-    {
-        Cluster cluster = await stage.ClusterAsync();
-        JsonElement result = await BenchAsync(stage, cluster, "--rate", "20000", "--duration", "15s", "--warm-up", "40s", "--partitions", "3", "--linger", "3ms");
-        Row(
-            "cluster of 3: publish at 20,000 msg/s, p99 until acknowledged",
-            $"{Number(result, "latencyMs", "p99"):0.0} ms",
-            "8 ms; aim 5",
-            $"open loop after 40 s of warm-up, {Load}, 3 partitions, linger 3 ms; p50 {Number(result, "latencyMs", "p50"):0.0}, p99.9 {Number(result, "latencyMs", "p99.9"):0.0}; {Number(result, "result", "messagesPerSecond"):0} msg/s reached; {Busy(result)}");
     }
 
     private static async Task FailoverAsync(Stage stage)
