@@ -146,10 +146,10 @@ internal sealed class InFlightWindow(bool isIdempotent, int limit)
 
         if (!ErrorCodes.IsRetriable(code) && code is not (ErrorCode.UnknownTopic or ErrorCode.UnknownPartition))
         {
-            return isJoined && code == ErrorCode.PreconditionFailed && batches[0] == batch ? Displace() : Refuse(batch);
+            return code != ErrorCode.PreconditionFailed ? RefuseAttempt(batch) : isJoined && batches[0] == batch ? Displace() : Refuse(batch);
         }
 
-        batch.MayBeStored |= code is ErrorCode.Timeout or ErrorCode.OutcomeUnknown;
+        batch.MayBeStored |= ErrorCodes.IsOutcomeUnknown(code);
         return KeepForRetry();
     }
 
@@ -267,6 +267,13 @@ internal sealed class InFlightWindow(bool isIdempotent, int limit)
         }
 
         return Refuse(batch);
+    }
+
+    /// <summary>The refusal says nothing of an earlier attempt. If that may be stored, so may those behind it, and they keep their sequences.</summary>
+    private AnswerVerdict RefuseAttempt(ProducerBatch batch)
+    {
+        Abandon(batch);
+        return AnswerVerdict.Failed;
     }
 
     private AnswerVerdict Refuse(ProducerBatch batch)

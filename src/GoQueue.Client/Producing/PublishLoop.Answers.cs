@@ -83,7 +83,7 @@ internal sealed partial class PublishLoop
 
         return error.Code == ErrorCode.OutOfOrderSequence
             ? new GoQueueException(error.Code, $"{what}. They begin at sequence {sequence} and everything before was acknowledged, so the broker has lost acknowledged messages of this partition; these were not stored")
-            : new GoQueueException(error.Code, what);
+            : new GoQueueException(error.Code, batch.MayBeStored ? $"{what}. They were sent before, and whether that was stored is not known" : what);
     }
 
     private void Retried(PartitionQueue partition, in PublishAnswer answer, long now)
