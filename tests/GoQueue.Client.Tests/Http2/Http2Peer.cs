@@ -14,7 +14,7 @@ internal sealed class Http2Peer(int pieceBytes = int.MaxValue) : Stream
     private readonly MemoryStream toClient = new();
     private readonly MemoryStream fromClient = new();
     private readonly SemaphoreSlim came = new(0);
-    private readonly TaskCompletionSource closing = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource writesEnd = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Http2Connection? connection;
     private int taken;
     private bool isClosed;
@@ -107,7 +107,7 @@ internal sealed class Http2Peer(int pieceBytes = int.MaxValue) : Stream
         came.Release();
     }
 
-    /// <summary>From now on a write of the client waits until the connection ends.</summary>
+    /// <summary>From now on a write of the client waits until <see cref="ReadAgain"/> or the end of the connection.</summary>
     public void StopReading()
     {
         lock (gate)
@@ -115,6 +115,11 @@ internal sealed class Http2Peer(int pieceBytes = int.MaxValue) : Stream
             isReading = false;
         }
     }
+
+    public void ReadAgain() => writesEnd.TrySetResult();
+
+    /// <summary>The sum of the window updates of a call.</summary>
+    public int WindowGivenTo(int call) => Frames.Where(frame => frame.Type == 8 && frame.Call == call).Sum(frame => BinaryPrimitives.ReadInt32BigEndian(frame.Payload));
 
     /// <summary>Ends the connection after what was sent.</summary>
     public void Hang()
@@ -124,7 +129,7 @@ internal sealed class Http2Peer(int pieceBytes = int.MaxValue) : Stream
             isClosed = true;
         }
 
-        closing.TrySetResult();
+        writesEnd.TrySetResult();
         came.Release();
     }
 
@@ -162,7 +167,7 @@ internal sealed class Http2Peer(int pieceBytes = int.MaxValue) : Stream
         lock (gate)
         {
             fromClient.Write(buffer.Span);
-            return isReading ? ValueTask.CompletedTask : new ValueTask(closing.Task);
+            return isReading ? ValueTask.CompletedTask : new ValueTask(writesEnd.Task);
         }
     }
 

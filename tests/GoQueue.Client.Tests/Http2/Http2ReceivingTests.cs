@@ -40,6 +40,39 @@ public sealed class Http2ReceivingTests
     }
 
     [Fact]
+    public async Task Answers_come_whole_in_padded_frames_while_nothing_can_be_sent()
+    {
+        Http2Peer peer = new();
+        using Http2Connection connection = await peer.ConnectAsync();
+        Task<Http2AnswerStream> opening = peer.CallAsync();
+        await peer.WaitForAsync(0, 1, "the request is out");
+        peer.Send(Frame(1, 4, 1, GoodHeaders));
+        await using Http2AnswerStream answers = await opening;
+        byte[] answer = RandomBytes(30_000);
+        byte[] body = Message(answer);
+        peer.StopReading();
+        peer.Send([.. body.SelectMany(part => Frame(0, 8, 1, 1, part, 0)), .. Frame(0, 0, 1, Message([7]))]);
+        Assert.Equal(answer, await ReadAsync(answers));
+        Assert.Equal([7], await ReadAsync(answers));
+
+        peer.ReadAgain();
+        await Eventually.TrueAsync(() => peer.WindowGivenTo(1) == 2 * body.Length, "the server gets the room of all padding back");
+    }
+
+    [Fact]
+    public async Task No_room_is_given_behind_the_reset_of_a_call()
+    {
+        Http2Peer peer = new();
+        using Http2Connection connection = await peer.ConnectAsync();
+        Http2Call call = new MessageQueue(1).BeginOn(connection, [1])!;
+        call.Cancel(new OperationCanceledException());
+        call.GiveWindow(100);
+        peer.Send(Frame(6, 0, 0, new byte[8]));
+        await peer.WaitForAsync(6, 0, "the ping behind all of it is answered");
+        Assert.Equal(3, peer.Frames.Last(frame => frame.Call == 1).Type);
+    }
+
+    [Fact]
     public async Task A_response_may_end_with_its_headers()
     {
         Http2Peer peer = new();
@@ -112,19 +145,17 @@ public sealed class Http2ReceivingTests
         ValueTask<SharedBuffer?> reading = answers.ReadAsync((_, _) => new ValueTask(admitted.Task), _ => { }, CancellationToken.None);
         peer.Send(Frame(6, 0, 0, new byte[8]));
         await peer.WaitForAsync(6, 0, "the ping behind all of it is answered");
-        Assert.Equal(0, Given());
+        Assert.Equal(0, peer.WindowGivenTo(1));
 
         admitted.SetResult();
         while (sent < body.Length)
         {
-            await Eventually.TrueAsync(() => window + Given() > sent, "the server may go on");
-            sent = Pour(body, sent, window + Given());
+            await Eventually.TrueAsync(() => window + peer.WindowGivenTo(1) > sent, "the server may go on");
+            sent = Pour(body, sent, window + peer.WindowGivenTo(1));
         }
 
         using SharedBuffer? message = await reading;
         Assert.True(message!.Span.SequenceEqual(large));
-
-        int Given() => peer.Frames.Where(frame => frame.Type == 8 && frame.Call == 1).Sum(frame => (frame.Payload[0] << 24) | (frame.Payload[1] << 16) | (frame.Payload[2] << 8) | frame.Payload[3]);
 
         int Pour(byte[] from, int start, int end)
         {

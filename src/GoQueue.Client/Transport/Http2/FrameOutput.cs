@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 
@@ -20,6 +21,7 @@ internal sealed class FrameOutput(Stream stream, Socket? socket)
     private readonly SemaphoreSlim turn = new(1, 1);
     private readonly Lock gate = new();
     private readonly List<ArraySegment<byte>> pieces = []; // of the turn, like the arrays below
+    private readonly Dictionary<int, int> windows = []; // by call: where in what is noted the number of its window update stands
     private byte[] noted = new byte[256];
     private byte[] leaving = new byte[256];
     private byte[] heads = [];
@@ -47,6 +49,25 @@ internal sealed class FrameOutput(Stream stream, Socket? socket)
 
             frames.CopyTo(noted.AsSpan(notedBytes));
             Volatile.Write(ref notedBytes, needed);
+        }
+    }
+
+    /// <summary>Notes that the server may send so many bytes more. Adds to an update that still waits, so their number does not grow with the frames that come.</summary>
+    /// <param name="call">Its number; 0 for the connection.</param>
+    /// <param name="bytes">What came and is given back.</param>
+    public void NoteWindow(int call, int bytes)
+    {
+        lock (gate)
+        {
+            if (!windows.TryGetValue(call, out int at))
+            {
+                Span<byte> frame = stackalloc byte[FrameHeader.Size + sizeof(int)];
+                new FrameHeader(sizeof(int), FrameType.WindowUpdate, FrameFlags.None, call).Write(frame);
+                Note(frame);
+                windows[call] = at = notedBytes - sizeof(int);
+            }
+
+            BinaryPrimitives.WriteInt32BigEndian(noted.AsSpan(at), BinaryPrimitives.ReadInt32BigEndian(noted.AsSpan(at)) + bytes);
         }
     }
 
@@ -189,6 +210,7 @@ internal sealed class FrameOutput(Stream stream, Socket? socket)
         {
             int count = notedBytes;
             (noted, leaving) = (leaving, noted);
+            windows.Clear();
             Volatile.Write(ref notedBytes, 0);
             return leaving.AsMemory(0, count);
         }

@@ -44,7 +44,7 @@ internal sealed partial class Http2Connection : IFrameHandler
         received += frame.Length;
         if (received >= ConnectionWindowBytes / 4)
         {
-            output.Note(Frame(FrameType.WindowUpdate, 0, Number(received)));
+            output.NoteWindow(0, received);
             received = 0;
         }
 

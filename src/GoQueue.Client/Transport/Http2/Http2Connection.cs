@@ -116,7 +116,16 @@ internal sealed partial class Http2Connection : IDisposable
     /// <summary>The server may send so many bytes more on this call.</summary>
     public void GiveWindow(Http2Call call, int bytes)
     {
-        output.Note(Frame(FrameType.WindowUpdate, call.Id, Number(bytes)));
+        lock (gate)
+        {
+            if (!calls.ContainsKey(call.Id))
+            {
+                return; // a server may end the whole connection for a frame behind the reset of its call
+            }
+
+            output.NoteWindow(call.Id, bytes);
+        }
+
         output.Flush();
     }
 
