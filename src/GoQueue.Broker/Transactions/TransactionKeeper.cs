@@ -88,7 +88,7 @@ internal sealed class TransactionKeeper(NodeId self, TransactionOptions options,
     private bool IsDue(TransactionImage transaction, Seen since) => transaction.State switch
     {
         TransactionState.Ongoing => Now - since.Began >= TimeSpan.FromMilliseconds(transaction.TimeoutMillis) || (!transaction.HeardAt.IsNone && Now - since.Heard >= options.SessionTimeout),
-        TransactionState.Ready => Now - since.Began >= options.NextWait,
+        TransactionState.Ready => Now - since.Began >= options.NextWait + TimeSpan.FromMilliseconds(transaction.TimeoutMillis), // its client may have begun it, and works before it writes
         _ => Now - since.Began >= options.TakeOverDelay,
     };
 

@@ -18,7 +18,7 @@ public sealed record TransactionOptions
     /// <summary>A decided end is finished by the coordinator after this time, because the node that began it may be gone. Default 1 s.</summary>
     public TimeSpan TakeOverDelay { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>A client that said it goes on at once, and does not, is waited for so long; its next transaction begins anew then. Default 10 s: twice what clients wait with it.</summary>
+    /// <summary>A client that said it goes on at once has so long to begin, and then its time-out to write; after that it has to begin anew. Default 10 s: twice what clients take.</summary>
     public TimeSpan NextWait { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>How often the coordinator looks at the times of open transactions. Default 200 ms.</summary>

@@ -6,6 +6,7 @@ using GoQueue.Core.Records;
 using GoQueue.Metadata.Transactions;
 using GoQueue.Storage.Directories;
 using GoQueue.Testing;
+using static GoQueue.Broker.Tests.Transactions.TransactionSteps;
 
 namespace GoQueue.Broker.Tests.Transactions;
 
@@ -121,6 +122,39 @@ public sealed class CoordinatorTests
     }
 
     [Fact]
+    public async Task A_transaction_that_follows_another_at_once_has_its_whole_time_out_before_it_writes()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("orders");
+        TransactionReference slow = await FollowAsync("slow", TimeSpan.FromMinutes(15));
+        await FollowAsync("gone", TimeSpan.FromSeconds(1));
+
+        broker.Time.Advance(TimeSpan.FromSeconds(12));
+        await broker.WhileTimePassesAsync(() => Eventually.TrueAsync(async () => await StateOfAsync("gone") == TransactionState.Empty, "nothing is kept for a client that does not come"));
+
+        Assert.True((await PublishAsync(broker, partition, slow.Producer, "after long work")).IsOk);
+        Assert.True((await broker.Transactions.EndAsync(slow, isCommit: true, default)).IsOk);
+        Assert.EndsWith("=after long work", (await broker.ReadAllAsync(partition))[^1], StringComparison.Ordinal);
+
+        async Task<TransactionReference> FollowAsync(string id, TimeSpan timeout)
+        {
+            TransactionReference first = await BeginAsync(broker, id, timeout);
+            await PublishAsync(broker, partition, first.Producer, "a");
+            ProducerIdentity next = (await broker.Transactions.EndAsync(first with { GoesOn = true }, isCommit: true, default)).Value;
+            await Eventually.TrueAsync(
+                async () =>
+                {
+                    broker.Time.Advance(TimeSpan.FromMilliseconds(10));
+                    return await StateOfAsync(id) is TransactionState.Ready or TransactionState.Empty;
+                },
+                "it is ended everywhere");
+            return first with { Producer = next };
+        }
+
+        async Task<TransactionState?> StateOfAsync(string id) => (await broker.Transactions.ListAsync(default)).Value.TryGet(id, out TransactionImage? known) ? known.State : null;
+    }
+
+    [Fact]
     public async Task A_producer_that_stops_its_heartbeats_loses_its_transaction_before_the_time_out()
     {
         await using TestBroker broker = TestBroker.Open();
@@ -203,36 +237,5 @@ public sealed class CoordinatorTests
 
             return read;
         }
-    }
-
-    private static async Task<TransactionReference> BeginAsync(TestBroker broker, string id, TimeSpan? timeout = null)
-    {
-        Result<TransactionImage> begun = await broker.Transactions.BeginAsync(new BeginRequest(id, timeout, "10.0.0.7"), default);
-        Assert.True(begun.IsOk, begun.Error.ToString());
-        return new TransactionReference(id, new ProducerIdentity(begun.Value.Current.Producer, begun.Value.Current.Epoch));
-    }
-
-    private static async Task<TopicPartition[]> TopicsAsync(TestBroker broker, int count)
-    {
-        TopicPartition[] partitions = new TopicPartition[count];
-        for (int i = 0; i < count; i++)
-        {
-            partitions[i] = await broker.CreateAsync($"topic{i}");
-        }
-
-        return partitions;
-    }
-
-    /// <summary>Without a sequence, as scripts do.</summary>
-    private static async Task<PublishReceipt> PublishAsync(TestBroker broker, TopicPartition partition, ProducerIdentity transaction, params string[] values)
-    {
-        using RecordBatchBuilder builder = new();
-        builder.Reset(isTransactional: true);
-        foreach (string value in values)
-        {
-            Assert.True(builder.TryAppend(Batches.Time, "k"u8, System.Text.Encoding.UTF8.GetBytes(value), int.MaxValue));
-        }
-
-        return await broker.PublishAsync(partition, builder.Build(transaction.Id, transaction.Epoch, -1));
     }
 }
