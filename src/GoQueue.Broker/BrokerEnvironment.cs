@@ -37,6 +37,9 @@ public sealed record BrokerEnvironment
     /// <summary>For the pauses of loops that look around several times a second.</summary>
     internal TimeProvider Rounds => EarlyTimers ?? Time;
 
+    /// <summary>The processors have hardly any time left. Any thread, and quick. Default: never.</summary>
+    public Func<bool> IsMachineBusy { get; init; } = static () => false;
+
     /// <summary>Fresh random ids, for topics.</summary>
     public required Func<Guid> NewId { get; init; }
 

@@ -1,3 +1,4 @@
+using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 
@@ -7,8 +8,11 @@ namespace GoQueue.Broker.PartitionLoops;
 /// Where work for the turns of a partition comes in, from any thread: publishes, and commands that run before them. Asks for a turn when there is work and none is asked for,
 /// so turns never overlap. Bounded: what is too much is refused here.
 /// </summary>
-internal sealed class Door(TopicPartition partition, ITurn turn, ITurnScheduler scheduler)
+internal sealed class Door(TopicPartition partition, ITurn turn, ITurnScheduler scheduler, TimeProvider time)
 {
+    /// <summary>So much is worth a write, a flush and a round of replication of its own.</summary>
+    private const int MaxLingeringBytes = 64 << 10;
+
     private readonly Lock gate = new();
     private volatile ITurnScheduler scheduler = scheduler;
     private readonly Published<Error> refusal = new(default);
@@ -16,6 +20,8 @@ internal sealed class Door(TopicPartition partition, ITurn turn, ITurnScheduler 
     private List<Action> commands = [];
     private long pendingBytes;
     private bool isTurnAsked;
+    private bool isDue; // one of the publishes waits for no company
+    private bool isLingering;
 
     /// <summary>Why this partition refuses everything, or none.</summary>
     public Error Refusal => refusal.Read();
@@ -24,7 +30,8 @@ internal sealed class Door(TopicPartition partition, ITurn turn, ITurnScheduler 
     public bool IsClosed => Refusal.Code != ErrorCode.None;
 
     /// <summary>Takes a publish in, or says why not: then it is not taken over.</summary>
-    public Error Enter(PublishOperation operation, PartitionLoopOptions options)
+    /// <param name="mayLinger">It goes with the next turn that something else asks for, or after a moment.</param>
+    public Error Enter(PublishOperation operation, PartitionLoopOptions options, bool mayLinger = false)
     {
         int size = operation.Batch.Length;
         lock (gate)
@@ -41,7 +48,14 @@ internal sealed class Door(TopicPartition partition, ITurn turn, ITurnScheduler 
 
             publishes.Add(operation);
             pendingBytes += size;
-            if (isTurnAsked)
+            isDue |= !mayLinger || pendingBytes > MaxLingeringBytes;
+            if (!isDue && !isLingering)
+            {
+                isLingering = true;
+                _ = LingerAsync();
+            }
+
+            if (isTurnAsked || !isDue)
             {
                 return default;
             }
@@ -120,7 +134,7 @@ internal sealed class Door(TopicPartition partition, ITurn turn, ITurnScheduler 
         {
             (takenPublishes, publishes) = (publishes, takenPublishes);
             (takenCommands, commands) = (commands, takenCommands);
-            pendingBytes = 0;
+            (pendingBytes, isDue) = (0, false);
         }
     }
 
@@ -129,11 +143,29 @@ internal sealed class Door(TopicPartition partition, ITurn turn, ITurnScheduler 
     {
         lock (gate)
         {
-            isTurnAsked = publishes.Count > 0 || commands.Count > 0;
+            isTurnAsked = isDue || commands.Count > 0;
             if (!isTurnAsked)
             {
                 return;
             }
+        }
+
+        scheduler.Schedule(turn);
+    }
+
+    /// <summary>Never fails.</summary>
+    private async Task LingerAsync()
+    {
+        await Task.Delay(Lingering.OfBatches, time);
+        lock (gate)
+        {
+            (isLingering, isDue) = (false, publishes.Count > 0);
+            if (isTurnAsked || !isDue)
+            {
+                return;
+            }
+
+            isTurnAsked = true;
         }
 
         scheduler.Schedule(turn);

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using GoQueue.Broker.Replication;
 using GoQueue.Broker.Requests;
+using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Topics;
@@ -41,7 +42,7 @@ internal sealed partial class PartitionLoop
         operation.Since = since;
         operation.KnownPartitions = acks == Acks.None ? 0 : knownPartitions;
         ValueTask<PublishReceipt> answer = acks == Acks.None ? new(new PublishReceipt(default, Offset.None, UnixMillis.None, 0, Flushed: false)) : operation.Answer();
-        Enqueue(operation);
+        Enqueue(operation, mayLinger: registeredIn is not null && Lingering.Pays(fold.Transactions.OpenCount, isMachineBusy));
         return answer;
     }
 
@@ -68,16 +69,16 @@ internal sealed partial class PartitionLoop
     {
         PublishOperation[] operations = [.. batches.Select(batch => PublishOperation.Rent(batch, Acks.All, decidedIn))];
         ValueTask<PublishReceipt>[] answers = [.. operations.Select(static operation => operation.Answer())];
-        door.EnterTogether(() => Array.ForEach(operations, Enqueue));
+        door.EnterTogether(() => Array.ForEach(operations, operation => Enqueue(operation)));
         return answers;
     }
 
-    private void Enqueue(PublishOperation operation)
+    private void Enqueue(PublishOperation operation, bool mayLinger = false)
     {
         Error refused = Refusal is { Code: not ErrorCode.None } closed ? closed : Status.WhyNotLeading;
         if (refused.Code == ErrorCode.None)
         {
-            refused = door.Enter(operation, options);
+            refused = door.Enter(operation, options, mayLinger);
         }
 
         if (refused.Code != ErrorCode.None)

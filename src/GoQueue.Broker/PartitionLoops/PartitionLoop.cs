@@ -18,7 +18,7 @@ namespace GoQueue.Broker.PartitionLoops;
 /// </summary>
 /// <remarks>
 /// A turn takes everything that is waiting, decides each batch against the state, writes the accepted ones with one vectored write,
-/// flushes once, and answers. While it flushes, the next group gathers: that is the whole batching, without a timer (performance rule 2).
+/// flushes once, and answers. While it flushes, the next group gathers: that is the whole batching, without a timer (performance rule 2). Only small transactions on a busy machine linger.
 /// <code>
 /// what                                                        owner                who may use it
 /// work that waits for a turn; why everything is refused       Door                 any thread
@@ -47,6 +47,7 @@ internal sealed partial class PartitionLoop : ITurn
     private readonly FileTidying tidying;
     private readonly BrokerMetrics metrics;
     private readonly TimeProvider time;
+    private readonly Func<bool> isMachineBusy;
     private readonly WritingTenants? writing;
     private readonly ILogger log;
     private readonly PartitionLog partitionLog;
@@ -71,7 +72,7 @@ internal sealed partial class PartitionLoop : ITurn
         partitionLog.FoundDamage = LookAfter;
         this.fold = fold;
         Cell = new ReplicaCell(partition, replica, new LogEpochs(partitionLog), end => fold.Transactions.Stable.At(end));
-        door = new Door(partition, this, environment.Committers);
+        door = new Door(partition, this, environment.Committers, environment.Time);
         Reader = new Reader(partition, partitionLog, fold, Cell, Listeners, door, replication.Proofs, environment);
         Upkeep = new Upkeep(partition, partitionLog, fold, Cell, door, environment);
         readers = environment.Readers;
@@ -81,6 +82,7 @@ internal sealed partial class PartitionLoop : ITurn
         tidying = new FileTidying(this);
         metrics = environment.Metrics;
         time = environment.Time;
+        isMachineBusy = environment.IsMachineBusy;
         writing = environment.Writing;
         traces = environment.Traces;
         log = environment.Logger;

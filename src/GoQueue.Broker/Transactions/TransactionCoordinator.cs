@@ -33,7 +33,7 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
         this.options = options;
         this.environment = environment;
         this.metadata = metadata;
-        log = new TransactionLog(metadata, environment.Time);
+        log = new TransactionLog(metadata, environment.Time, environment.IsMachineBusy);
     }
 
     private TimeProvider Time => environment.Time;

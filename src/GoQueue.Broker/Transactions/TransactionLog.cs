@@ -8,7 +8,7 @@ namespace GoQueue.Broker.Transactions;
 /// <summary>
 /// Changes of transactions that come up on this node at the same time share a command of the metadata log: one entry, one round, one flush. While it is under way, the next gather.
 /// </summary>
-internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time)
+internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time, Func<bool> isMachineBusy)
 {
     /// <summary>Changes that may wait; more are refused as Overloaded.</summary>
     private const int MaxWaiting = 50_000;
@@ -40,7 +40,7 @@ internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time)
             patient += isPatient ? 1 : 0;
             if (isPatient && patient == 1)
             {
-                _ = HurryAsync();
+                _ = ProposeLateAsync();
             }
 
             if (isProposing || isPatient)
@@ -56,7 +56,7 @@ internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time)
     }
 
     /// <summary>Never fails.</summary>
-    private async Task HurryAsync()
+    private async Task ProposeLateAsync()
     {
         await Task.Delay(Patience, time);
         lock (gate)
@@ -94,6 +94,11 @@ internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time)
             for (int i = 0; i < group.Count; i++)
             {
                 group[i].Answer.SetResult(results is null ? refused : results[i]);
+            }
+
+            if (Lingering.Pays(group.Count(static one => !one.IsPatient), isMachineBusy))
+            {
+                await Task.Delay(Lingering.OfDecisions, time);
             }
         }
     }

@@ -44,6 +44,9 @@ public sealed class TransactionPart : IStatePart
     /// <summary>By rising producer id.</summary>
     public IReadOnlyCollection<OpenTransaction> Open => open.Values;
 
+    /// <summary>Any thread; may be a moment old.</summary>
+    public int OpenCount => open.Count;
+
     /// <summary>By rising marker. Any thread, as far as the high watermark that it read before.</summary>
     public ImmutableList<AbortedTransaction> Aborted => aborted;
 

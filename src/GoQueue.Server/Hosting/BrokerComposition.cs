@@ -66,6 +66,7 @@ internal static class BrokerComposition
                 Time = services.GetRequiredService<NodeClocks>().Messages,
                 Sessions = time,
                 EarlyTimers = services.GetRequiredService<NodeClocks>() == NodeClocks.System ? new TimersInStep() : null,
+                IsMachineBusy = new ProcessorLoad(TimeProvider.System, ProcessorLoad.ReadTimes).IsBusy,
                 NewId = Guid.NewGuid,
                 Logger = logging.CreateLogger("GoQueue.Broker"),
                 Metrics = metrics,

@@ -63,6 +63,8 @@ internal sealed class TestBroker : IAsyncDisposable
 
     public TestClock Time { get; } = new();
 
+    public bool IsMachineBusy { get; set; }
+
     public HeldScheduler Turns { get; } = new();
 
     /// <summary>Openings and closings of partitions.</summary>
@@ -190,6 +192,7 @@ internal sealed class TestBroker : IAsyncDisposable
         Readers = Reads,
         Openers = Openings,
         Time = Time,
+        IsMachineBusy = () => IsMachineBusy,
         NewId = () => new Guid(++ids, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1),
         Logger = NullLogger.Instance,
         Metrics = metrics,
