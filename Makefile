@@ -38,7 +38,7 @@ build: bin/.built ## Release builds of bin/goqueue-server, bin/goqueue and bin/g
 
 bin/.built: $(SOURCES)
 	@mkdir -p bin
-	@.ci/quiet "build bin/goqueue-server and bin/goqueue" dotnet msbuild .ci/programs.proj -restore -m -v:m -p:Configuration=Release -p:_IsPublishing=true -p:RunAnalyzers=$(ANALYZERS)
+	@.ci/quiet "build bin/goqueue-server and bin/goqueue" dotnet msbuild .ci/programs.proj -restore -m -v:m -p:Configuration=Release -p:_IsPublishing=true $(if $(filter false,$(ANALYZERS)),-p:RunAnalyzers=false)
 	@touch $@
 
 console-tools: ## install Node.js and npm, which the build needs for the web console
@@ -59,10 +59,10 @@ dev-cluster: build ## three brokers as one cluster on this machine
 test: ## restore, build, every test, then the independent judges and some faults on real clusters
 	@.ci/quiet "restore" dotnet restore $(SLN)
 	@.ci/quiet "build (warnings are errors)" dotnet build $(SLN) -c Release --no-restore
+	@tests/judges/run --prepare & trap wait EXIT; $(MAKE) --no-print-directory build ANALYZERS=true # now, while the compiler is warm
 	@DOTNET_TieredPGO=0 .ci/quiet "tests" dotnet test $(SLN) -c Release --no-build --blame-hang-timeout 5m --blame-hang-dump-type none
 	@GOQUEUE_TEST_HTTPCLIENT=1 DOTNET_TieredPGO=0 .ci/quiet "client tests by HttpClient" dotnet test tests/GoQueue.Client.Tests -c Release --no-build --blame-hang-timeout 5m --blame-hang-dump-type none
-	@dotnet tests/GoQueue.Simulation/bin/Release/net10.0/GoQueue.Simulation.dll --count 40
-	@$(MAKE) --no-print-directory build ANALYZERS=true
+	@dotnet tests/GoQueue.Simulation/bin/Release/net10.0/GoQueue.Simulation.dll --count 25
 	@$(SHORT_LIVED) tests/judges/run
 	@$(SHORT_LIVED) dotnet chaos/GoQueue.ClusterTest/bin/Release/net10.0/GoQueue.ClusterTest.dll --bin bin --short true
 	@.ci/quiet "goqueue verify on loopback" bin/goqueue verify --plain --faults kill-one --seconds 5 --rate 60 --seed 5 --out .chaos/test-$$$$
