@@ -1,5 +1,6 @@
 using GoQueue.Consensus.Core;
 using GoQueue.Core;
+using GoQueue.Metadata.Quorum;
 
 namespace GoQueue.Consensus.DotNext;
 
@@ -34,15 +35,14 @@ internal sealed partial class DotNextCore
 
         long last = Take(batch, start);
         AnswerWhenWritten(last, answer);
-        Acknowledge();
+        if (batch.Count == 0 || last <= durable)
+        {
+            Acknowledge(); // else the flush does
+        }
     });
 
     /// <summary>Decided by the leader, as far as this member's log is known to agree with its.</summary>
-    public void NoteCommit(long index) => Ask(() =>
-    {
-        toldCommit = Math.Max(toldCommit, index);
-        FollowCommit();
-    });
+    public void NoteCommit(long index) => Ask(() => TakeCommit(index));
 
     public Task WaitForCommitAsync(long index, CancellationToken token) => commit >= index && !token.IsCancellationRequested
         ? Task.CompletedTask
@@ -126,6 +126,12 @@ internal sealed partial class DotNextCore
             answer.TrySetException(new IOException("no room on the disk for entries of the metadata log"));
         }
     }));
+
+    private void TakeCommit(long index)
+    {
+        toldCommit = Math.Max(toldCommit, index);
+        FollowCommit();
+    }
 
     /// <summary>What the leader decided and this member has on its device, in a log that agrees so far.</summary>
     private void FollowCommit()
@@ -218,8 +224,27 @@ internal sealed partial class DotNextCore
         long index = Math.Min(MajorityMatch(Configuration), MajorityMatch(Active));
         if (index > commit && Log.TermAt(index) == hard.Term)
         {
+            bool needsRound = reads.Count > 0 || configurations[^1].Index > commit; // DotNext takes new voters over with a request
             RaiseCommit(index);
-            AskRound(); // which tells the others
+            if (needsRound)
+            {
+                AskRound();
+            }
+        }
+
+        TellCommit();
+    }
+
+    /// <summary>One message to each voter, where a round of DotNext would take five. When it is lost, the next round says the same.</summary>
+    private void TellCommit()
+    {
+        foreach (QuorumMember voter in Active.Voters)
+        {
+            if (peers.TryGetValue(MemberId.Of(voter), out MemberProgress? peer) && Math.Min(commit, peer.Match) is var decided && decided > peer.SentCommit)
+            {
+                peer.SentCommit = decided;
+                effects.Add(new RaftEffect.Send(peer.Id, new RaftMessage.Heartbeat(hard.Term, Round: 0, decided)));
+            }
         }
     }
 

@@ -95,6 +95,9 @@ internal sealed partial class DotNextCore
             case RaftMessage.AppendAccepted accepted when accepted.Term == hard.Term && leadingTerm == hard.Term && Configuration.IsMember(from):
                 Heard(from, accepted.Match, accepted.IsCounted);
                 break;
+            case RaftMessage.Heartbeat told when told.Term == hard.Term && from == Leader:
+                TakeCommit(told.Commit);
+                break;
             case RaftMessage.TimeoutNow handOver when handOver.Term == hard.Term && from == Leader:
                 StandAside();
                 break;

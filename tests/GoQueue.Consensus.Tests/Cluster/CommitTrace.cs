@@ -143,7 +143,7 @@ internal class TracedCore : IRaftCore
 
     public Error? Check(MembershipChange change) => core.Check(change);
 
-    public void Step(RaftInput input, TimeSpan at, List<RaftEffect> into)
+    public virtual void Step(RaftInput input, TimeSpan at, List<RaftEffect> into)
     {
         if (input is RaftInput.Flushed flushed)
         {
