@@ -14,6 +14,7 @@ internal sealed partial class LeaderFetcher
     private async Task ExchangeAsync(ReplicaFetchRequest request, Exchange exchange)
     {
         bool isFine = false;
+        int fed = 0;
         try
         {
             SharedBuffer payload = ReplicaFetchCodec.Encode(request);
@@ -21,7 +22,7 @@ internal sealed partial class LeaderFetcher
             Result<SharedBuffer> answer = await peers.CallAsync(leader, PeerMessageKind.ReplicaFetch, PeerChannel.Bulk, payload, timeout, stopped);
             if (answer.TryGet(out SharedBuffer? response, out Error error))
             {
-                isFine = Take(response, exchange);
+                isFine = Take(response, exchange, out fed);
                 response.Release();
             }
             else
@@ -38,10 +39,11 @@ internal sealed partial class LeaderFetcher
             Log.FetcherFailed(environment.Logger, failure, leader);
         }
 
-        Ended(isFine, exchange);
+        Ended(isFine, exchange, fed);
     }
 
-    private void Ended(bool isFine, Exchange exchange)
+    /// <param name="fed">Partitions that got data by it.</param>
+    private void Ended(bool isFine, Exchange exchange, int fed = 0)
     {
         lock (gate)
         {
@@ -55,14 +57,19 @@ internal sealed partial class LeaderFetcher
                     pauseTimer.Change(options.RetryPause, Timeout.InfiniteTimeSpan);
                 }
             }
+            else if (fed >= partitions.Count && dirty.Count == 0 && forgotten.Count == 0)
+            {
+                return; // the leader has nothing for any of them before it hears their next positions; should none come, the next tick asks
+            }
         }
 
         Pump();
     }
 
     /// <summary>False when the session is over.</summary>
-    private bool Take(SharedBuffer response, Exchange exchange)
+    private bool Take(SharedBuffer response, Exchange exchange, out int fed)
     {
+        fed = 0;
         if (!ReplicaFetchCodec.DecodeResponse(response.Span, out int dataStart).TryGet(out ReplicaFetchResponse? read, out Error error))
         {
             Log.FetchFailed(environment.Logger, leader, error);
@@ -88,6 +95,7 @@ internal sealed partial class LeaderFetcher
         {
             Deliver(response, entry, at);
             at += entry.DataBytes;
+            fed += entry.DataBytes > 0 ? 1 : 0;
         }
 
         environment.Metrics.FetchedFromLeader(at - dataStart);
