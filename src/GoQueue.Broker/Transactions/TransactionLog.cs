@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Transactions;
@@ -18,6 +19,8 @@ internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time, F
 
     private readonly Lock gate = new();
     private readonly Queue<Waiting> waiting = new();
+    private TaskCompletionSource? gathered; // the proposer lingers until then
+    private int enough; // changes that end its lingering
     private bool isProposing;
     private int patient; // of the waiting
     private bool isLate; // the patience of one is over
@@ -43,6 +46,7 @@ internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time, F
                 _ = ProposeLateAsync();
             }
 
+            EndLingeringIfEnough();
             if (isProposing || isPatient)
             {
                 return mine.Answer.Task;
@@ -98,8 +102,29 @@ internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time, F
 
             if (Lingering.Pays(group.Count(static one => !one.IsPatient), isMachineBusy))
             {
-                await Task.Delay(Lingering.OfDecisions, time);
+                await LingerAsync();
             }
+        }
+    }
+
+    private Task LingerAsync()
+    {
+        TaskCompletionSource all = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (gate)
+        {
+            (gathered, enough) = (all, Lingering.EnoughDecisions(Newest.BusyCount));
+            EndLingeringIfEnough();
+        }
+
+        return all.CompletedAsync(Lingering.OfDecisions, time, CancellationToken.None);
+    }
+
+    /// <summary>Under the gate.</summary>
+    private void EndLingeringIfEnough()
+    {
+        if (waiting.Count - patient >= enough)
+        {
+            gathered?.TrySetResult();
         }
     }
 

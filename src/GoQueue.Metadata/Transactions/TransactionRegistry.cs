@@ -42,6 +42,9 @@ public sealed class TransactionRegistry
     /// <summary>Transactions that are open or being ended.</summary>
     public int OpenCount => open.Count;
 
+    /// <summary>Open, or about to be.</summary>
+    public int BusyCount => open.Count + ready.Count;
+
     public bool HasReady => ready.Count > 0;
 
     /// <summary>In ordinal order of their transactional ids.</summary>

@@ -8,7 +8,7 @@ namespace GoQueue.Server.Hosting;
 internal sealed class ProcessorLoad(TimeProvider time, Func<string?> readTimes)
 {
     private const string TimesPath = "/proc/stat";
-    private const int BusyPercent = 75;
+    private const int BusyPercent = 70;
 
     /// <summary>The kernel counts in steps of 10 ms.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);

@@ -73,6 +73,8 @@ internal sealed class TestBroker : IAsyncDisposable
     /// <summary>Reads from the disk.</summary>
     public HeldScheduler Reads { get; } = new();
 
+    public IMetadataLog Metadata => metadata;
+
     public ITopicRequests Topics => node.Topics;
 
     public IDeletedTopicRequests DeletedTopics => node.DeletedTopics;

@@ -1,8 +1,11 @@
+using System.Collections.Concurrent;
 using GoQueue.Broker.Requests;
 using GoQueue.Broker.Requests.Transactions;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Broker.Transactions;
 using GoQueue.Core;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Commands;
 using GoQueue.Testing;
 using static GoQueue.Broker.Tests.Transactions.TransactionSteps;
 
@@ -73,6 +76,28 @@ public sealed class LingeringTests
         Assert.Equal(Enumerable.Range(0, 20).Select(static i => $"{2 * i}=a"), await broker.ReadAllAsync(partition));
     }
 
+    [Fact]
+    public async Task Decisions_wait_for_half_of_the_transactions_or_for_a_moment()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        (_, TransactionReference[] open) = await OpenAsync(broker, 10, isMachineBusy: false);
+        await using CountedMetadata metadata = new(broker.Metadata);
+        TransactionLog log = new(metadata, broker.Time, static () => true);
+        Task first = HearAsync(1);
+        await metadata.Asked.Task;
+        Task second = HearAsync(4);
+        metadata.Released.SetResult();
+        await Task.WhenAll(first, second);
+
+        await HearAsync(5); // while the clock stands still
+        Task last = HearAsync(2);
+        await broker.WhileTimePassesAsync(() => last);
+
+        Assert.Equal([1, 4, 5], metadata.Changes.Take(3));
+
+        Task HearAsync(int count) => Task.WhenAll([.. open.Take(count).Select(one => log.ApplyAsync(new TransactionChange.Hear(new(one.Producer.Id, one.Producer.Epoch))))]);
+    }
+
     /// <summary>So many transactions with one message each in one partition.</summary>
     private static async Task<(TopicPartition Partition, TransactionReference[] Open)> OpenAsync(TestBroker broker, int count, bool isMachineBusy)
     {
@@ -87,5 +112,29 @@ public sealed class LingeringTests
         await broker.LoopOf(partition).InspectAsync(static _ => 0); // the last turn is over
         broker.IsMachineBusy = isMachineBusy;
         return (partition, open);
+    }
+
+    /// <summary>Notes how many changes each command has, and holds the first one.</summary>
+    private sealed class CountedMetadata(IMetadataLog log) : IMetadataLog
+    {
+        public TaskCompletionSource Asked { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public TaskCompletionSource Released { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public ConcurrentQueue<int> Changes { get; } = new();
+
+        public MetadataImage Image => log.Image;
+
+        public async ValueTask<Result<MetadataOutcome>> ProposeAsync(MetadataCommand command, CancellationToken cancellationToken)
+        {
+            Changes.Enqueue(((AlterTransactionsCommand)command).Changes.Count);
+            Asked.TrySetResult();
+            await Released.Task;
+            return await log.ProposeAsync(command, cancellationToken);
+        }
+
+        public ValueTask<MetadataImage> WaitForChangeAsync(long seenVersion, CancellationToken cancellationToken) => log.WaitForChangeAsync(seenVersion, cancellationToken);
+
+        public ValueTask DisposeAsync() => default;
     }
 }
