@@ -113,6 +113,30 @@ public sealed class MessageIdTests
         static string Text(PendingEntry entry) => $"{entry.Key}={Convert.ToHexString(entry.Value!.Value.Span)}";
     }
 
+    [Fact]
+    public void Ids_take_half_of_their_size_in_a_snapshot_and_all_come_back()
+    {
+        Log log = new();
+        log.PublishGroup(2, [.. Enumerable.Range(0, 1000).Select(static id => $"id-{id}")]);
+        Assert.InRange(log.Replica.Snapshot(log.End).Length, 12_000, 16_000);
+
+        log.RestoreReplica();
+        Assert.All(Enumerable.Range(0, 1000), id => Assert.Equal(log.Leader.MessageIds.Find(Log.Hash($"id-{id}"), 0)!.Value, log.Replica.MessageIds.Find(Log.Hash($"id-{id}"), 0)));
+    }
+
+    [Fact]
+    public void A_section_of_the_first_version_is_read()
+    {
+        IdHash id = Log.Hash("a");
+        string bucket = $"{1:x8}{0:x16}{2000:x16}";
+        string noSeals = $"{0:x16}" + string.Concat(Enumerable.Repeat($"{long.MinValue:x16}", 4));
+        byte[] section = Convert.FromHexString($"{1:x8}{Window:x16}{1:x8}{bucket}{noSeals}{1:x8}{1:x8}{id.High:x8}{id.Low:x16}{7:x16}{1500:x16}");
+        PartitionState state = new();
+
+        Assert.True(state.TryTakeSection(MessageIdPart.SectionNumber, 1, new Offset(8), section));
+        Assert.Equal(new KnownMessage(new Offset(7), new UnixMillis(1500)), state.MessageIds.Find(id, 0));
+    }
+
     /// <summary>Method: before anybody writes it, its ids are sealed, and others stand where they were.</summary>
     [Fact]
     public void A_snapshot_that_is_written_late_says_what_was_then()

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 using GoQueue.Core;
 using GoQueue.Storage.Directories;
@@ -240,6 +241,44 @@ public sealed class PendingFilesTests
         long before = disk.Reads;
         Assert.All(seals, keys => Assert.NotNull(files.Find([keys[500]])));
         Assert.InRange(disk.Reads - before, seals.Length, seals.Length + 2);
+    }
+
+    [Fact]
+    public void Hashes_with_offsets_and_times_take_about_half_of_their_size_and_are_all_found()
+    {
+        Random random = new(3);
+        PendingEntry[] ids = [.. Enumerable.Range(0, 5000)
+            .Select(i => new PendingEntry(new PendingKey((7L << 32) | (uint)random.Next(), random.NextInt64()), Convert.FromHexString($"{1_000_000 + i:x16}{1_700_000_000_000 + (i / 10):x16}")))
+            .Order(PendingEntry.ByKey)];
+        VirtualDisk disk = new();
+        using PendingFiles files = Open(disk, isSearched: true);
+        files.Write(new SealedEntries(1, ids));
+
+        using ILogFile file = disk.Root.Open("3-0000000001-0000000001.pending", writable: false);
+        Assert.InRange(file.Length / ids.Length, 12, 21); // 39 as they come, with the filter
+        Assert.All(ids, id => Assert.Equal(id.Value!.Value.ToArray(), files.Find([id.Key])?.ToArray()));
+    }
+
+    [Fact]
+    public void A_searched_file_of_the_first_version_is_read()
+    {
+        const string Name = "3-0000000001-0000000001.pending";
+        VirtualDisk disk = new();
+        PendingEntry entry = new(new PendingKey(1, 2), "stored"u8.ToArray());
+        (ArrayBufferWriter<byte> block, ArrayBufferWriter<byte> list) = (new(), new());
+        byte[] filter = [.. Enumerable.Repeat((byte)0xff, KeyFilter.BlockBytes)];
+        PendingLayout.WriteEntry(block, entry);
+        PendingLayout.WriteBlock(list, new PendingBlock(PendingLayout.HeaderSize, block.WrittenCount, Crc32C.Compute(block.WrittenSpan), entry.Key));
+        PendingHeader described = new(1, entry.Key, PendingLayout.HeaderSize + block.WrittenCount, 1) { FilterBytes = filter.Length, FilterChecksum = Crc32C.Compute(filter) };
+        byte[] header = PendingLayout.WriteHeader(FramedFile.Place(Batches.Log, Name), described, list.WrittenSpan);
+        Assert.Equal(1, header[2]);
+        using (ILogFile file = disk.Root.Create(Name))
+        {
+            file.Write(0, [.. header, .. block.WrittenSpan, .. list.WrittenSpan, .. filter]);
+        }
+
+        using PendingFiles files = Open(disk, isSearched: true);
+        Assert.Equal("stored"u8.ToArray(), files.Find([entry.Key])?.ToArray());
     }
 
     /// <summary>Made from docs/internals/pending-files.md by a separate encoder, which compresses nothing: Snappy's own choices differ from processor to processor.</summary>

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Numerics;
+using System.Runtime.CompilerServices;
 
 namespace GoQueue.Core;
 
@@ -75,6 +76,7 @@ public static class Murmur3
     }
 
     /// <summary>The first eight bytes, little-endian, with zeros for those that are not there. Reads that overlap save a loop and a copy.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ulong ReadWord(ReadOnlySpan<byte> bytes) => bytes.Length switch
     {
         >= 8 => BinaryPrimitives.ReadUInt64LittleEndian(bytes),
@@ -83,10 +85,13 @@ public static class Murmur3
         _ => 0,
     };
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ulong MixLow(ulong word) => BitOperations.RotateLeft(word * Wide1, 31) * Wide2;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ulong MixHigh(ulong word) => BitOperations.RotateLeft(word * Wide2, 33) * Wide1;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ulong Finish(ulong hash)
     {
         hash ^= hash >> 33;

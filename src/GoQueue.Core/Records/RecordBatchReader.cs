@@ -18,7 +18,7 @@ namespace GoQueue.Core.Records;
 /// ending a <c>foreach</c> over it gives that buffer back, so a reader is walked once. The CRC is not checked here: whoever took the batch
 /// from a disk or a socket has validated it.
 /// </remarks>
-public readonly ref struct RecordBatchReader
+public readonly ref partial struct RecordBatchReader
 {
     /// <summary>So many records before one is parsed, the processor is told where it will be if all are as long. Each length leads to the next, so without that it waits for the memory once for each.</summary>
     private const int PrefetchedRecords = 6;

@@ -24,7 +24,12 @@ internal struct RecordFrame
     public int HeaderCount;
 
     /// <summary>Parses the record at the start of <paramref name="bytes"/>. Answers what is wrong with it, or null.</summary>
-    public static string? Parse(ReadOnlySpan<byte> bytes, out RecordFrame frame)
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static string? Parse(ReadOnlySpan<byte> bytes, out RecordFrame frame) => ParseInline(bytes, out frame);
+
+    /// <summary>The same for a caller that needs few of the fields: the others are not stored.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static string? ParseInline(ReadOnlySpan<byte> bytes, out RecordFrame frame)
     {
         frame = default;
         if (!Varint.TryRead(bytes, out int bodyLength, out int at))
@@ -78,6 +83,7 @@ internal struct RecordFrame
         return CheckHeaders(record, at, frame.HeaderCount);
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static string? CheckHeaders(ReadOnlySpan<byte> record, int at, int count)
     {
         // A header takes two bytes at least, so a count beyond half of what is left is a lie and not worth a loop.

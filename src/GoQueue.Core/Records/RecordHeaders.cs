@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace GoQueue.Core.Records;
 
 /// <summary>The headers of a record that <see cref="RecordBatchReader"/> gave out: a view, valid as long as the reader.</summary>
@@ -35,6 +37,7 @@ public readonly ref struct RecordHeaders
 
     /// <summary>The value of the one header that there is, when it has this key: without a walk, because it is asked of every record.</summary>
     /// <param name="key">UTF-8, at most 63 bytes.</param>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)] // a key that is known there is compared without a call
     internal bool TryGetOnly(ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value)
     {
         value = default;

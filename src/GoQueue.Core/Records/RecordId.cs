@@ -18,9 +18,10 @@ public static class RecordId
     public static ReadOnlySpan<byte> HeaderKey => "goqueue-message-id"u8;
 
     /// <summary>The id of a record as it stands there, good or not. False when it has none.</summary>
-    public static bool TryGet(in Record record, out ReadOnlySpan<byte> id)
+    public static bool TryGet(in Record record, out ReadOnlySpan<byte> id) => TryGet(record.Headers, out id);
+
+    internal static bool TryGet(RecordHeaders headers, out ReadOnlySpan<byte> id)
     {
-        RecordHeaders headers = record.Headers;
         if (headers.Count == 1)
         {
             return headers.TryGetOnly(HeaderKey, out id);

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Buffers.Binary;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
 using GoQueue.Core.Records;
@@ -28,8 +27,6 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
     /// </summary>
     public const int MaxInMemory = 60_000;
 
-    private const int EntryBytes = 16 + IdKeys.ValueBytes;
-
     private readonly List<IdBucket> buckets = [];
     private IdTable newest = new();
     private int appended; // of the newest: in the log. The others run ahead of it
@@ -52,7 +49,7 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
 
     short IStatePart.Section => SectionNumber;
 
-    short IStatePart.SectionVersion => 1;
+    short IStatePart.SectionVersion => IdSection.Version;
 
     bool IStatePart.IsUnused => number == 0;
 
@@ -160,17 +157,7 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
             }
 
             seals(to);
-            to.WriteInt32(ids.Length);
-            Span<byte> bytes = to.GetSpan((ids.Length < MaxInMemory / 10 ? ids.Length : Math.Max(ids.Length, MaxInMemory + 1000)) * EntryBytes); // a buffer that is kept grows once
-            foreach (ref readonly IdTable.Entry id in ids.Span)
-            {
-                BinaryPrimitives.WriteInt64BigEndian(bytes, id.Key.First);
-                BinaryPrimitives.WriteInt64BigEndian(bytes[sizeof(long)..], id.Key.Second);
-                IdKeys.Write(bytes[(2 * sizeof(long))..], id.Offset, id.Timestamp);
-                bytes = bytes[EntryBytes..];
-            }
-
-            to.Advance(ids.Length * EntryBytes);
+            IdSection.Write(ids.Span, to);
             table.EndReading();
         };
     }
@@ -192,17 +179,9 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
         }
 
         ReadSeals(ref from);
-        Offset last = Offset.None;
-        for (int left = from.ReadCount(EntryBytes, int.MaxValue); left > 0; left--)
+        if (!IdSection.TryRead(version, ref from, newest))
         {
-            (PendingKey key, Offset offset) = (ReadKey(ref from), new Offset(from.ReadNumber()));
-            if (offset < last)
-            {
-                return false;
-            }
-
-            newest.Add(key, offset, new UnixMillis(from.ReadInt64()));
-            last = offset;
+            return false;
         }
 
         appended = newest.Count;
@@ -228,12 +207,19 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
     private void AddAll(in RecordBatchHeader header, ReadOnlySpan<byte> batch)
     {
         using RecordBatchReader reader = RecordBatchReader.OpenStored(batch);
+        if (!header.IsControl)
+        {
+            foreach ((Offset offset, IdHash id) in reader.Ids())
+            {
+                newest.Add(IdKeys.Of(number, id), offset, header.MaxTimestamp);
+            }
+
+            return;
+        }
+
         foreach (Record record in reader)
         {
-            IdHash id = header.IsControl ? IdOfScheduled(record)
-                : RecordId.TryGet(record, out ReadOnlySpan<byte> text) && !text.IsEmpty ? IdHash.Of(text)
-                : IdHash.None;
-            if (!id.IsNone)
+            if (IdOfScheduled(record) is { IsNone: false } id)
             {
                 newest.Add(IdKeys.Of(number, id), record.Offset, header.MaxTimestamp);
             }

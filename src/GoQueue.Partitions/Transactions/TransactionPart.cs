@@ -218,12 +218,9 @@ public sealed class TransactionPart : IStatePart
     {
         Dictionary<IdHash, KnownMessage> ids = known as Dictionary<IdHash, KnownMessage> ?? [];
         using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
-        foreach (Record record in reader)
+        foreach ((Offset offset, IdHash id) in reader.Ids())
         {
-            if (RecordId.TryGet(record, out ReadOnlySpan<byte> id) && !id.IsEmpty)
-            {
-                ids.TryAdd(IdHash.Of(id), new KnownMessage(record.Offset, header.MaxTimestamp));
-            }
+            ids.TryAdd(id, new KnownMessage(offset, header.MaxTimestamp));
         }
 
         return ids;

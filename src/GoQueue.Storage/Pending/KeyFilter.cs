@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics;
 using System.Runtime.Intrinsics.X86;
@@ -178,6 +179,7 @@ internal sealed unsafe class KeyFilter : IDisposable
     private int BlockOf(long hash) => (int)(((ulong)hash >> 32) * (ulong)(length / WordsPerBlock) >> 32) * WordsPerBlock;
 
     /// <summary>One bit in each word.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Vector256<uint> BitsOf(long hash) => Avx2.ShiftLeftLogicalVariable(Vector256<uint>.One, (Vector256.Create((uint)hash) * SaltVector) >>> 27);
 
     private static uint BitOf(long hash, int word) => 1u << (int)((uint)hash * Salts[word] >> 27);

@@ -1,5 +1,6 @@
 using System.Buffers;
 using GoQueue.Core;
+using GoQueue.Core.Fields;
 using GoQueue.Core.Records.Compression;
 using GoQueue.Storage.Directories;
 using GoQueue.Storage.Files;
@@ -48,7 +49,7 @@ internal sealed class PendingFile
         bool isOurs = file.Read(0, head) == head.Length & PendingLayout.TryReadHeader(head, file.Length, out PendingHeader header, out byte version);
         if (isOurs && !PendingLayout.IsKnown(version))
         {
-            throw new NewerFormatException(path, version, 1);
+            throw new NewerFormatException(path, version, PendingLayout.PackedVersion);
         }
 
         byte[] list = new byte[isOurs ? header.BlockCount * PendingLayout.BlockSize : 0];
@@ -161,6 +162,7 @@ internal sealed class PendingFile
         Memory<byte> bytes = buffer.AsMemory(0, block.Length);
         bool isSound = file.Read(block.Position, bytes.Span) == bytes.Length && Crc32C.Compute(bytes.Span) == block.Checksum;
         return !isSound ? throw NotWritten(block)
+            : header.IsPacked ? PackedRows.Unpack(bytes.Span) ?? throw NotWritten(block)
             : header.FilterBytes > 0 ? bytes
             : SnappyBlock.Inflate(bytes.Span) ?? throw NotWritten(block);
     }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
 using GoQueue.Core;
+using GoQueue.Core.Fields;
 using GoQueue.Core.Records.Compression;
 using GoQueue.Storage.Directories;
 using GoQueue.Storage.Files;
@@ -23,17 +24,17 @@ internal sealed class PendingFileWriter : IDisposable
     private readonly PendingFileName name;
     private readonly string temporary;
     private readonly ILogFile file;
-    private readonly ArrayBufferWriter<byte> block = new(WrittenAtOnce + (2 * SearchedBlockBytes)); // behind others that wait to be written
+    private readonly ArrayBufferWriter<byte> block = new(2 * SearchedBlockBytes);
+    private readonly ArrayBufferWriter<byte> waiting = new(WrittenAtOnce + (2 * SearchedBlockBytes)); // whole blocks, as they are stored
     private readonly ArrayBufferWriter<byte> blocks = new();
     private readonly KeyFilter? filter;
     private readonly KeyFilter? others;
     private readonly List<long> unfiltered = []; // keys of the block, for the filter
     private readonly int blockBytes;
-    private byte[] compressed = [];
     private PendingKey firstOfBlock;
     private PendingKey last = PendingKey.Lowest;
     private long position = PendingLayout.HeaderSize;
-    private int waiting; // bytes of whole blocks that are not written
+    private int firstEntryBytes; // of the block
     private long count;
     private int blockCount;
 
@@ -56,12 +57,13 @@ internal sealed class PendingFileWriter : IDisposable
     public void Add(in PendingEntry entry)
     {
         Invariant.Check(count == 0 || entry.Key > last, "pending entries are written in order");
-        if (block.WrittenCount == waiting)
+        bool isFirst = block.WrittenCount == 0;
+        PendingLayout.WriteEntry(block, entry);
+        if (isFirst)
         {
-            firstOfBlock = entry.Key;
+            (firstOfBlock, firstEntryBytes) = (entry.Key, block.WrittenCount);
         }
 
-        PendingLayout.WriteEntry(block, entry);
         if (filter is not null)
         {
             unfiltered.Add(entry.Key.Second);
@@ -69,7 +71,7 @@ internal sealed class PendingFileWriter : IDisposable
 
         last = entry.Key;
         count++;
-        if (block.WrittenCount - waiting >= blockBytes)
+        if (block.WrittenCount >= blockBytes)
         {
             EndBlock();
         }
@@ -82,7 +84,7 @@ internal sealed class PendingFileWriter : IDisposable
         WriteWaiting();
         uint place = FramedFile.Place(directory.Identity, name.ToString());
         uint filterChecksum = filter?.Write(file, position + blocks.WrittenCount) ?? 0;
-        PendingHeader described = new(count, last, position, blockCount) { FilterBytes = filter?.SizeBytes ?? 0, FilterChecksum = filterChecksum };
+        PendingHeader described = new(count, last, position, blockCount) { FilterBytes = filter?.SizeBytes ?? 0, FilterChecksum = filterChecksum, IsPacked = filter is not null };
         byte[] header = PendingLayout.WriteHeader(place, described, blocks.WrittenSpan);
         file.Write(position, blocks.WrittenSpan);
         file.Write(0, header);
@@ -103,27 +105,21 @@ internal sealed class PendingFileWriter : IDisposable
 
     private void EndBlock()
     {
-        if (block.WrittenCount == waiting)
+        if (block.WrittenCount == 0)
         {
             return;
         }
 
-        ReadOnlySpan<byte> stored = filter is null ? Compress(block.WrittenSpan) : block.WrittenSpan[waiting..];
+        ReadOnlySpan<byte> stored = Shrink(block.WrittenSpan);
         PendingLayout.WriteBlock(blocks, new PendingBlock(position, stored.Length, Crc32C.Compute(stored), firstOfBlock));
+        waiting.Advance(stored.Length);
         position += stored.Length;
         blockCount++;
-        if (filter is null)
-        {
-            file.Write(position - stored.Length, stored);
-            block.ResetWrittenCount();
-            return;
-        }
-
-        filter.Add(CollectionsMarshal.AsSpan(unfiltered));
+        block.ResetWrittenCount();
+        filter?.Add(CollectionsMarshal.AsSpan(unfiltered));
         others?.Add(CollectionsMarshal.AsSpan(unfiltered));
         unfiltered.Clear();
-        waiting = block.WrittenCount;
-        if (waiting >= WrittenAtOnce)
+        if (waiting.WrittenCount >= WrittenAtOnce)
         {
             WriteWaiting();
         }
@@ -131,19 +127,17 @@ internal sealed class PendingFileWriter : IDisposable
 
     private void WriteWaiting()
     {
-        if (waiting > 0)
+        if (waiting.WrittenCount > 0)
         {
-            file.Write(position - waiting, block.WrittenSpan);
-            block.ResetWrittenCount();
-            waiting = 0;
+            file.Write(position - waiting.WrittenCount, waiting.WrittenSpan);
+            waiting.ResetWrittenCount();
         }
     }
 
-    /// <summary>What is read in order is read once, and copied each time that files are joined. Single keys would be slower to find.</summary>
-    private ReadOnlySpan<byte> Compress(ReadOnlySpan<byte> bytes)
+    /// <summary>Behind the blocks that wait. What is read in order holds messages; what is searched holds hashes, in entries of one size.</summary>
+    private ReadOnlySpan<byte> Shrink(ReadOnlySpan<byte> entries)
     {
-        int needed = SnappyBlock.MaxLength(bytes.Length);
-        compressed = compressed.Length < needed ? new byte[needed] : compressed;
-        return compressed.AsSpan(0, SnappyBlock.Compress(bytes, compressed));
+        Span<byte> room = waiting.GetSpan(filter is null ? SnappyBlock.MaxLength(entries.Length) : PackedRows.MaxLength(entries.Length));
+        return room[..(filter is null ? SnappyBlock.Compress(entries, room) : PackedRows.Pack(entries, firstEntryBytes, room))];
     }
 }

@@ -12,7 +12,10 @@ internal static class PendingLayout
     public const int HeaderSize = 52;
     public const int BlockSize = 24;
 
-    private const byte Version = 1;
+    /// <summary>The newest: its blocks are <see cref="PackedRows"/>. Files without a filter are written in the first.</summary>
+    public const byte PackedVersion = 2;
+
+    private const byte FirstVersion = 1;
     private const int ChecksumAt = 4;
     private const int EntryHead = 8 + 8 + 4;
     private const int Removed = -1;
@@ -23,7 +26,7 @@ internal static class PendingLayout
     {
         ArrayBufferWriter<byte> to = new(HeaderSize);
         to.Write("GQ"u8);
-        to.WriteByte(Version);
+        to.WriteByte(header.IsPacked ? PackedVersion : FirstVersion);
         to.WriteByte((byte)FileKind.Pending);
         to.WriteUInt32(0);
         to.WriteInt64(header.Count);
@@ -51,12 +54,13 @@ internal static class PendingLayout
             FilterBytes = from.ReadInt32(),
             FilterChecksum = from.ReadUInt32(),
             Checksum = checksum,
+            IsPacked = version == PackedVersion,
         };
         return isOurs && !from.IsBroken && header.BlockCount >= 0 && header.FilterBytes >= 0 && header.FilterBytes % KeyFilter.BlockBytes == 0
             && header.BlocksAt >= HeaderSize && fileLength - header.BlocksAt == ((long)header.BlockCount * BlockSize) + header.FilterBytes;
     }
 
-    public static bool IsKnown(byte version) => version == Version;
+    public static bool IsKnown(byte version) => version is FirstVersion or PackedVersion;
 
     public static void WriteBlock(IBufferWriter<byte> to, in PendingBlock block)
     {
@@ -90,7 +94,7 @@ internal static class PendingLayout
         return from.IsAtEnd && position == described.BlocksAt ? blocks : null;
     }
 
-    public static void WriteEntry(IBufferWriter<byte> to, in PendingEntry entry)
+    public static void WriteEntry(ArrayBufferWriter<byte> to, in PendingEntry entry)
     {
         ReadOnlySpan<byte> value = entry.Value.GetValueOrDefault().Span;
         Span<byte> bytes = to.GetSpan(EntryHead + value.Length);
@@ -149,6 +153,9 @@ internal readonly record struct PendingHeader(long Count, PendingKey Last, long 
     public int FilterBytes { get; init; }
 
     public uint FilterChecksum { get; init; }
+
+    /// <summary>Its blocks are <see cref="PackedRows"/>.</summary>
+    public bool IsPacked { get; init; }
 
     /// <summary>Of the header and the list of blocks, which has the checksum of each: equal ones mean equal files.</summary>
     public uint Checksum { get; init; }

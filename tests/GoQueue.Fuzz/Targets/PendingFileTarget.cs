@@ -22,18 +22,20 @@ internal sealed class PendingFileTarget : IFuzzTarget
         Check(input);
         if (input.Length >= PendingLayout.HeaderSize + PendingLayout.BlockSize)
         {
-            Check(Repaired(input.ToArray()));
+            Check(Repaired(input.ToArray(), version: 1));
+            Check(Repaired(input.ToArray(), PendingLayout.PackedVersion));
         }
     }
 
     /// <summary>One block from the header to the list, which is at the end.</summary>
-    private static byte[] Repaired(byte[] file)
+    private static byte[] Repaired(byte[] file, byte version)
     {
         int listAt = file.Length - PendingLayout.BlockSize;
         Span<byte> list = file.AsSpan(listAt);
         BinaryPrimitives.WriteInt32BigEndian(list, listAt - PendingLayout.HeaderSize);
         BinaryPrimitives.WriteUInt32BigEndian(list[4..], Crc32C.Compute(file.AsSpan(PendingLayout.HeaderSize, listAt - PendingLayout.HeaderSize)));
         "GQ\u0001\u000e"u8.CopyTo(file);
+        file[2] = version;
         BinaryPrimitives.WriteInt64BigEndian(file.AsSpan(32), listAt);
         BinaryPrimitives.WriteInt32BigEndian(file.AsSpan(40), 1);
         file.AsSpan(44, 8).Clear(); // no filter

@@ -1,0 +1,122 @@
+using System.Buffers.Binary;
+using System.Numerics;
+using System.Runtime.Intrinsics;
+
+namespace GoQueue.Core.Fields;
+
+/// <summary>
+/// Rows of one width without the bytes that are the same in all of them (docs/internals/pending-files.md). For hashes with offsets and times, in which Snappy finds little and takes long to look.
+/// Any bytes can be packed: what is not such rows stays as it is.
+/// </summary>
+public static class PackedRows
+{
+    private const int MinWidth = 16;
+    private const int MaxWidth = 64;
+
+    /// <summary>The width, and a bit for each byte of a row that is kept.</summary>
+    private const int HeadBytes = 1 + sizeof(ulong);
+
+    /// <summary>Room that packing needs for so many bytes.</summary>
+    public static int MaxLength(int length) => HeadBytes + MaxWidth + length + sizeof(ulong);
+
+    /// <summary>Answers how many bytes it takes.</summary>
+    /// <param name="to">Of <see cref="MaxLength"/>.</param>
+    public static int Pack(ReadOnlySpan<byte> rows, int width, Span<byte> to)
+    {
+        ulong kept = width is >= MinWidth and <= MaxWidth && rows.Length % width == 0 ? Differing(rows, width) : 0;
+        if (kept == 0)
+        {
+            to[0] = 0;
+            rows.CopyTo(to[1..]);
+            return 1 + rows.Length;
+        }
+
+        to[0] = (byte)width;
+        BinaryPrimitives.WriteUInt64BigEndian(to[1..], kept);
+        rows[..width].CopyTo(to[HeadBytes..]);
+        int at = HeadBytes + width;
+        while (TakeColumn(ref kept, out int start, out int length))
+        {
+            // Eight bytes are copied where there are so many, and the next row overwrites what is too much.
+            int from = start;
+            for (; from <= rows.Length - sizeof(ulong); from += width, at += length)
+            {
+                BinaryPrimitives.WriteUInt64LittleEndian(to.Slice(at, sizeof(ulong)), BinaryPrimitives.ReadUInt64LittleEndian(rows.Slice(from, sizeof(ulong))));
+            }
+
+            if (from < rows.Length)
+            {
+                rows.Slice(from, length).CopyTo(to[at..]);
+                at += length;
+            }
+        }
+
+        return at;
+    }
+
+    /// <summary>Null when these are no such bytes. At most 64 times as many come out.</summary>
+    public static byte[]? Unpack(ReadOnlySpan<byte> packed)
+    {
+        if (packed is [0, .. var unchanged])
+        {
+            return unchanged.ToArray();
+        }
+
+        if (packed is not [>= MinWidth and <= MaxWidth and var width, ..] || packed.Length < HeadBytes + width)
+        {
+            return null;
+        }
+
+        ulong kept = BinaryPrimitives.ReadUInt64BigEndian(packed[1..]);
+        ReadOnlySpan<byte> columns = packed[(HeadBytes + width)..];
+        if (kept == 0 || BitOperations.Log2(kept) >= width || columns.Length % BitOperations.PopCount(kept) != 0 || columns.Length > Array.MaxLength / MaxWidth)
+        {
+            return null;
+        }
+
+        byte[] rows = new byte[columns.Length / BitOperations.PopCount(kept) * width];
+        for (int row = 0; row < rows.Length; row += width)
+        {
+            packed.Slice(HeadBytes, width).CopyTo(rows.AsSpan(row));
+        }
+
+        while (TakeColumn(ref kept, out int start, out int length))
+        {
+            for (int to = start; to < rows.Length; to += width, columns = columns[length..])
+            {
+                columns[..length].CopyTo(rows.AsSpan(to));
+            }
+        }
+
+        return rows;
+    }
+
+    /// <summary>A bit for each byte in which some row differs from the first.</summary>
+    private static ulong Differing(ReadOnlySpan<byte> rows, int width)
+    {
+        ulong differing = 0;
+        for (int next = 0; next < width && !rows.IsEmpty; next += MinWidth)
+        {
+            int start = Math.Min(next, width - MinWidth);
+            Vector128<byte> first = Vector128.Create(rows[start..]);
+            Vector128<byte> changes = Vector128<byte>.Zero;
+            for (int at = start + width; at < rows.Length; at += width)
+            {
+                changes |= Vector128.Create(rows.Slice(at, MinWidth)) ^ first;
+            }
+
+            differing |= (ulong)(~Vector128.Equals(changes, Vector128<byte>.Zero)).ExtractMostSignificantBits() << start;
+        }
+
+        return differing;
+    }
+
+    /// <summary>The first kept bytes that stand side by side, eight at most.</summary>
+    private static bool TakeColumn(ref ulong kept, out int start, out int length)
+    {
+        start = BitOperations.TrailingZeroCount(kept);
+        length = Math.Min(BitOperations.TrailingZeroCount(~(kept >> start)), sizeof(ulong));
+        kept &= ~(((1UL << length) - 1) << start);
+        return length > 0;
+    }
+}
