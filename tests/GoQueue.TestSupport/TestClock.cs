@@ -8,7 +8,14 @@ namespace GoQueue.Testing;
 /// </summary>
 public sealed class TestClock : FakeTimeProvider
 {
-    public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) => new SharedTimer(base.CreateTimer(callback, state, dueTime, period));
+    /// <summary>Told the time of each timer before it is made: where a thread may be held up.</summary>
+    public Action<TimeSpan>? BeforeTimer { get; set; }
+
+    public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+    {
+        BeforeTimer?.Invoke(dueTime);
+        return new SharedTimer(base.CreateTimer(callback, state, dueTime, period));
+    }
 
     /// <summary>Ended once, and not while it is changed. Holds no lock while the clock works: that may run callbacks.</summary>
     private sealed class SharedTimer(ITimer timer) : ITimer

@@ -43,6 +43,7 @@ internal sealed class DueRounds(BrokerEnvironment environment, CorrectedTime clo
                 }
 
                 TaskCompletionSource woken = signal.Next;
+                long looked = environment.Time.GetTimestamp();
                 UnixMillis now = replica.Has(DeliberateBugs.TrustWallClock) ? clock.Wall : UnixMillis.From(clock);
                 if (now.Value < this.now - (long)DueClock.MaxStep.TotalMilliseconds)
                 {
@@ -64,7 +65,7 @@ internal sealed class DueRounds(BrokerEnvironment environment, CorrectedTime clo
                 }
 
                 long sleep = Math.Min(Look(now).Value - now.Value, (long)LongestSleep.TotalMilliseconds);
-                await Signal.WaitAsync(woken, TimeSpan.FromMilliseconds(Math.Max(1, sleep)), environment.Rounds, cancellationToken);
+                await SleepAsync(woken, looked, TimeSpan.FromMilliseconds(Math.Max(1, sleep)), cancellationToken);
             }
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
@@ -107,6 +108,20 @@ internal sealed class DueRounds(BrokerEnvironment environment, CorrectedTime clo
         }
 
         return next;
+    }
+
+    /// <summary>Counted from the look at the clock, wherever this thread has been held up since.</summary>
+    private async Task SleepAsync(TaskCompletionSource woken, long looked, TimeSpan sleep, CancellationToken cancellationToken)
+    {
+        long began = environment.Time.GetTimestamp();
+        TimeSpan left = sleep - TimeSpan.FromMilliseconds((long)environment.Time.GetElapsedTime(looked, began).TotalMilliseconds);
+        Task slept = Signal.WaitAsync(woken, left > TimeSpan.Zero ? left : sleep, environment.Rounds, cancellationToken);
+        if (left <= TimeSpan.Zero || environment.Time.GetElapsedTime(began).TotalMilliseconds >= 1)
+        {
+            signal.Wake();
+        }
+
+        await slept;
     }
 
     /// <summary>Has everybody work who has something to do; when the next has.</summary>

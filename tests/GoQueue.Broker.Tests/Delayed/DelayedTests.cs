@@ -38,6 +38,25 @@ public sealed class DelayedTests
     }
 
     [Fact]
+    public async Task Time_that_passes_before_the_sleep_begins_is_not_slept_again()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("orders");
+        broker.Time.BeforeTimer = sleep =>
+        {
+            if (sleep == TimeSpan.FromMilliseconds(77))
+            {
+                broker.Time.BeforeTimer = null;
+                broker.Time.Advance(sleep);
+            }
+        };
+
+        Assert.True((await ScheduleAsync(broker, partition, 77, "later")).IsOk);
+
+        await Eventually.TrueAsync(async () => (await ReadAsync(broker, partition)).Count == 1, "the message is visible");
+    }
+
+    [Fact]
     public async Task All_that_waits_in_a_partition_can_be_read_page_by_page()
     {
         await using TestBroker broker = TestBroker.Open();
