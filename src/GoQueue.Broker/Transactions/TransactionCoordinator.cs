@@ -17,8 +17,8 @@ namespace GoQueue.Broker.Transactions;
 /// </summary>
 internal sealed class TransactionCoordinator : ITransactionRequests, ITransactionRegistry
 {
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(2);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(100);
+    /// <summary>How long a write waits for the end of the producer's transaction before (docs/rules.md T6).</summary>
+    private static readonly TimeSpan WriteWait = TimeSpan.FromSeconds(2);
 
     private readonly TransactionOptions options;
     private readonly BrokerEnvironment environment;
@@ -72,22 +72,23 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
             Creator = request.Creator,
         };
         long started = Time.GetTimestamp();
-        TimeSpan pause = FirstPause;
         while (true)
         {
             Result<TransactionImage> begun = await log.ApplyAsync(begin).UnlessCancelledAsync(cancellationToken);
-            if (begun.IsOk || begun.Error.Code != ErrorCode.ConcurrentTransactions || Time.GetElapsedTime(started) >= options.EndWait)
+            if (begun.Error.Code != ErrorCode.ConcurrentTransactions || !log.Newest.TryGet(begin.Name, out TransactionImage? before))
             {
                 return begun;
             }
 
-            if (log.Newest.TryGet(begin.Name, out TransactionImage? before) && before.State is TransactionState.Ongoing or TransactionState.Ready)
+            if (before.State is TransactionState.Ongoing or TransactionState.Ready)
             {
                 await EndAsync(before.Current, TransactionEnd.Replaced, cancellationToken);
             }
 
-            await Task.Delay(pause, Time, cancellationToken);
-            pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
+            if (!await log.Ends.WaitAsync(before.ProducerId, options.EndWait - Time.GetElapsedTime(started), cancellationToken))
+            {
+                return begun;
+            }
         }
     }
 
@@ -122,7 +123,7 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
         TopicPartition[] inOrder = [.. partitions.Distinct().Order()];
         return inOrder.Length > TransactionImage.MaxPartitions || (inOrder.Length == 0 && !transaction.Opens)
             ? new Error(ErrorCode.InvalidArgument, $"a transaction is told 1 to {TransactionImage.MaxPartitions} partitions at once, not {inOrder.Length}")
-            : (await log.ApplyAsync(new TransactionChange.Register(IdOf(transaction.Producer), inOrder) { Opens = transaction.Opens }).UnlessCancelledAsync(cancellationToken)).Error;
+            : await RegisterAsync(new TransactionChange.Register(IdOf(transaction.Producer), inOrder) { Opens = transaction.Opens }, cancellationToken);
     }
 
     /// <summary>For the leaders of partitions.</summary>
@@ -134,7 +135,7 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
             return default;
         }
 
-        return (await log.ApplyAsync(new TransactionChange.Register(id, [partition])).UnlessCancelledAsync(cancellationToken)).Error;
+        return await RegisterAsync(new TransactionChange.Register(id, [partition]), cancellationToken);
     }
 
     public async ValueTask<bool> ReportAsync(ProducerIdentity transaction, TopicPartition partition)
@@ -204,24 +205,31 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
     private async ValueTask<Result<TransactionImage>> EndAsync(TransactionChange.End end, CancellationToken cancellationToken)
     {
         long started = Time.GetTimestamp();
-        TimeSpan pause = FirstPause;
-        while (true)
+        Result<TransactionImage> ended = await ApplyAfterEndAsync(end, end.Id.Producer, options.EndWait, cancellationToken);
+        if (!ended.IsOk)
         {
-            Result<TransactionImage> ended = await log.ApplyAsync(end).UnlessCancelledAsync(cancellationToken);
-            if (ended.IsOk)
-            {
-                environment.Metrics.Transactions.Ended(end.How, Time.GetElapsedTime(started));
-                return ended.Value.IsEnding && ended.Value.Ended == end.Id ? await FinishAsync(ended.Value, cancellationToken) : ended;
-            }
-
-            if (ended.Error.Code != ErrorCode.ConcurrentTransactions || Time.GetElapsedTime(started) >= options.EndWait)
-            {
-                return ended;
-            }
-
-            await Task.Delay(pause, Time, cancellationToken);
-            pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
+            return ended;
         }
+
+        environment.Metrics.Transactions.Ended(end.How, Time.GetElapsedTime(started));
+        return ended.Value.IsEnding && ended.Value.Ended == end.Id ? await FinishAsync(ended.Value, cancellationToken) : ended;
+    }
+
+    private async ValueTask<Error> RegisterAsync(TransactionChange.Register register, CancellationToken cancellationToken) =>
+        (await ApplyAfterEndAsync(register, register.Id.Producer, WriteWait, cancellationToken)).Error;
+
+    /// <summary>A change that comes while the producer's transaction before is still being ended is proposed again when that is done.</summary>
+    private async ValueTask<Result<TransactionImage>> ApplyAfterEndAsync(TransactionChange change, ProducerId producer, TimeSpan atMost, CancellationToken cancellationToken)
+    {
+        long started = Time.GetTimestamp();
+        Result<TransactionImage> applied;
+        do
+        {
+            applied = await log.ApplyAsync(change).UnlessCancelledAsync(cancellationToken);
+        }
+        while (applied.Error.Code == ErrorCode.ConcurrentTransactions && await log.Ends.WaitAsync(producer, atMost - Time.GetElapsedTime(started), cancellationToken));
+
+        return applied;
     }
 
     /// <summary>Waits until every partition shows the end, and no longer than is good: it is decided, and the rest follows by itself.</summary>

@@ -27,6 +27,8 @@ internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time, F
 
     public TransactionRegistry Newest => metadata.Image.Transactions;
 
+    public AwaitedEnds Ends { get; } = new(metadata, time);
+
     /// <summary>The transaction after the change, shown by the image here. Codes: those of <see cref="TransactionRules"/> and of the metadata log, Overloaded.</summary>
     /// <param name="isPatient">Nobody waits for it, so it goes with the next change that somebody waits for, or after a moment.</param>
     public Task<Result<TransactionImage>> ApplyAsync(TransactionChange change, bool isPatient = false)

@@ -95,6 +95,7 @@ internal sealed class TransactionMarkers(IMetadataLog metadata, TransactionLog l
             Task completing = log.ApplyAsync(new TransactionChange.Complete(markers), isPatient: ending.GoesOn);
             done.SetResult();
             await completing;
+            log.Ends.Wake(markers.Producer);
         }
         catch (OperationCanceledException)
         {

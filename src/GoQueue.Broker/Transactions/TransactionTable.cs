@@ -16,11 +16,6 @@ namespace GoQueue.Broker.Transactions;
 /// <summary>Transactions at the partitions that this node leads: what they write is registered with their coordinator first, and ends with a marker.</summary>
 internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvironment environment, DeliveryTable deliveries, ScheduleTable schedules, ReplicaOptions options)
 {
-    /// <summary>How long a write waits here for the end of the producer's transaction before (docs/rules.md T6).</summary>
-    private static readonly TimeSpan EndWait = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(2);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(50);
-
     /// <summary>Most transactions are over before their coordinator has to hear that they began.</summary>
     private static readonly TimeSpan ReportAfter = TimeSpan.FromMilliseconds(250);
 
@@ -165,16 +160,7 @@ internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvi
     /// <summary>Never fails.</summary>
     private async Task RegisterAsync(PartitionLoop partition, ProducerIdentity transaction, Registration registration)
     {
-        long started = environment.Time.GetTimestamp();
-        TimeSpan pause = FirstPause;
         Error refused = options.Has(DeliberateBugs.SkipPartitionCheck) ? default : await registry.RegisterAsync(transaction, partition.Partition, CancellationToken.None);
-        while (refused.Code == ErrorCode.ConcurrentTransactions && environment.Time.GetElapsedTime(started) < EndWait)
-        {
-            await Task.Delay(pause, environment.Time);
-            pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
-            refused = await registry.RegisterAsync(transaction, partition.Partition, CancellationToken.None);
-        }
-
         if (refused.Code != ErrorCode.None)
         {
             registrations.TryRemove(new KeyValuePair<(TopicPartition, ProducerId), Registration>((partition.Partition, transaction.Id), registration)); // asked anew by the next write

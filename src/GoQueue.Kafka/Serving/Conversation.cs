@@ -20,7 +20,7 @@ internal sealed class Conversation(KafkaListener listener, IDuplexPipe connectio
 {
     private readonly RequestReader requests = new(connection.Input, client, limits, time);
     private readonly ClientNames names = new(listener.Broker, client);
-    private readonly KeptTransactions transactions = new(listener.Broker.Transactions, time);
+    private readonly KeptTransactions transactions = new(listener.Broker.Transactions);
     private readonly ShareSession shares = new(listener.Broker.Groups);
     private readonly ReadAhead ahead = new((request, gone) => listener.Broker.Partitions.FetchAsync(request, gone), time);
     private readonly SaslSession logins = new(client);

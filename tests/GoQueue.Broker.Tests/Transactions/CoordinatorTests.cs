@@ -36,6 +36,58 @@ public sealed class CoordinatorTests
         Assert.Equal(ErrorCode.None, (await broker.Transactions.EndAsync(transaction with { Producer = next }, isCommit: false, default)).Error.Code);
     }
 
+    [Theory]
+    [InlineData("begin")]
+    [InlineData("register")]
+    [InlineData("publish")]
+    [InlineData("end")]
+    public async Task What_waits_for_the_markers_of_the_transaction_before_goes_on_as_soon_as_they_are_written(string step)
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition[] partitions = await TopicsAsync(broker, 2);
+        TransactionReference before = await BeginAsync(broker, "billing");
+        TransactionReference next = before with { Producer = before.Producer with { Epoch = 1 } };
+        await PublishAsync(broker, partitions[0], before.Producer, "a");
+        broker.Turns.Hold();
+        Task ending = broker.Transactions.EndAsync(before, isCommit: true, default).AsTask();
+        await BeginAsync(broker, "behind the end");
+
+        Task<Error> waiting = StepAsync();
+        await BeginAsync(broker, "behind the step");
+        Assert.False(waiting.IsCompleted);
+        broker.Turns.Release();
+
+        await Eventually.TrueAsync(() => waiting.IsCompleted && ending.IsCompleted, "both are answered while the clock stands still");
+        Assert.Equal(default, await waiting);
+
+        async Task<Error> StepAsync() => step switch
+        {
+            "begin" => (await broker.Transactions.BeginAsync(new BeginRequest("billing", null, string.Empty), default)).Error,
+            "register" => await broker.Transactions.RegisterAsync(next, [partitions[1]], default),
+            "publish" => (await PublishAsync(broker, partitions[1], next.Producer, "b")).Error,
+            _ => (await broker.Transactions.EndAsync(next, isCommit: false, default)).Error,
+        };
+    }
+
+    [Fact]
+    public async Task A_write_is_refused_when_the_markers_of_the_transaction_before_take_too_long()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition[] partitions = await TopicsAsync(broker, 2);
+        TransactionReference before = await BeginAsync(broker, "billing");
+        await PublishAsync(broker, partitions[0], before.Producer, "a");
+        broker.Turns.Hold();
+        Task ending = broker.Transactions.EndAsync(before, isCommit: true, default).AsTask();
+        await BeginAsync(broker, "behind the end");
+
+        Task<PublishReceipt> written = PublishAsync(broker, partitions[1], before.Producer with { Epoch = 1 }, "b");
+        await broker.WhileTimePassesAsync(() => written);
+        broker.Turns.Release();
+        await ending;
+
+        Assert.Equal(ErrorCode.ConcurrentTransactions, (await written).Error.Code);
+    }
+
     [Fact]
     public async Task The_same_end_is_answered_again_and_everything_else_after_it_is_refused()
     {

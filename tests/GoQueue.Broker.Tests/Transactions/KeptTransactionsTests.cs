@@ -18,7 +18,7 @@ public sealed class KeptTransactionsTests
     {
         await using TestBroker broker = TestBroker.Open();
         TopicPartition partition = await broker.CreateAsync("orders");
-        KeptTransactions connection = new(broker.Transactions, TimeProvider.System);
+        KeptTransactions connection = new(broker.Transactions);
         ProducerIdentity client = await BeginAsync(connection);
         for (int i = 0; i < 5; i++)
         {
@@ -36,7 +36,7 @@ public sealed class KeptTransactionsTests
     {
         await using TestBroker broker = TestBroker.Open();
         TopicPartition partition = await broker.CreateAsync("orders");
-        KeptTransactions connection = new(broker.Transactions, TimeProvider.System);
+        KeptTransactions connection = new(broker.Transactions);
         ProducerIdentity client = await BeginAsync(connection);
         await connection.RegisterAsync(Id, client, [partition], default);
         await PublishAsync(broker, partition, client, 0, "aborted");
@@ -47,7 +47,7 @@ public sealed class KeptTransactionsTests
         Assert.False((await PublishAsync(broker, partition, client, 0, "late")).IsOk);
         Assert.True((await PublishAsync(broker, partition, client, 1, "next")).IsOk);
 
-        KeptTransactions late = new(broker.Transactions, TimeProvider.System);
+        KeptTransactions late = new(broker.Transactions);
         Assert.Equal(ErrorCode.UnknownProducer, (await late.RegisterAsync(Id, client, [partition], default)).Code);
         Assert.Equal(ErrorCode.None, (await connection.EndAsync(Id, client, isCommit: true, default)).Code);
         Assert.Equal(ErrorCode.None, (await late.EndAsync(Id, client, isCommit: true, default)).Code); // the same once more
@@ -60,12 +60,12 @@ public sealed class KeptTransactionsTests
     {
         await using TestBroker broker = TestBroker.Open();
         TopicPartition partition = await broker.CreateAsync("orders");
-        KeptTransactions lost = new(broker.Transactions, TimeProvider.System);
+        KeptTransactions lost = new(broker.Transactions);
         ProducerIdentity client = await BeginAsync(lost);
         await lost.RegisterAsync(Id, client, [partition], default);
         await PublishAsync(broker, partition, client, 0, "a");
 
-        KeptTransactions fresh = new(broker.Transactions, TimeProvider.System);
+        KeptTransactions fresh = new(broker.Transactions);
         Assert.Equal(ErrorCode.UnknownProducer, (await fresh.EndAsync(Id, client, isCommit: true, default)).Code);
         Assert.Equal(ErrorCode.UnknownProducer, (await lost.EndAsync(Id, client, isCommit: true, default)).Code);
 

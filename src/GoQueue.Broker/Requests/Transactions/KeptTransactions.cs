@@ -8,14 +8,10 @@ namespace GoQueue.Broker.Requests.Transactions;
 /// late copy of a request could hit the next one. Therefore a transaction belongs to the connection that opened it: on any other, requests for it are refused with UnknownProducer, which tells the client
 /// to abort and to exchange its identity. One request at a time.
 /// </summary>
-public sealed class KeptTransactions(ITransactionRequests transactions, TimeProvider time)
+public sealed class KeptTransactions(ITransactionRequests transactions)
 {
     /// <summary>Transactional ids at one connection.</summary>
     private const int MaxClients = 1000;
-
-    /// <summary>How long a transaction waits here until that before it has ended everywhere.</summary>
-    private static readonly TimeSpan EndWait = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(2);
 
     private readonly Dictionary<string, Client> clients = new(StringComparer.Ordinal);
 
@@ -47,14 +43,7 @@ public sealed class KeptTransactions(ITransactionRequests transactions, TimeProv
         }
 
         TransactionReference transaction = new(transactionalId, client.Transaction) { Opens = !client.IsOpen };
-        long started = time.GetTimestamp();
         Error error = await transactions.RegisterAsync(transaction, partitions, cancellationToken);
-        while (error.Code == ErrorCode.ConcurrentTransactions && time.GetElapsedTime(started) < EndWait)
-        {
-            await Task.Delay(Pause, time, cancellationToken);
-            error = await transactions.RegisterAsync(transaction, partitions, cancellationToken);
-        }
-
         if (error.Code == ErrorCode.None)
         {
             Remember(transactionalId, client with { IsOpen = true });

@@ -128,7 +128,7 @@ internal sealed class KeptTransactionClient(ClientWorld world, int number) : Tra
     {
         Connection used = connection;
         int order = used.Sent++;
-        ClientAnswer<T> answer = await World.Network.CallAsync(Process, used.Host, node => used.ServeAsync(node, order, request, Process.Time), Patience);
+        ClientAnswer<T> answer = await World.Network.CallAsync(Process, used.Host, node => used.ServeAsync(node, order, request), Patience);
         World.Operations++;
         connection = answer.IsKnown ? connection : new Connection(AnyHost());
         return answer;
@@ -145,7 +145,7 @@ internal sealed class KeptTransactionClient(ClientWorld world, int number) : Tra
 
         public int Sent { get; set; }
 
-        public async ValueTask<T> ServeAsync<T>(INodeProgram node, int order, Func<KeptTransactions, ValueTask<T>> request, TimeProvider time)
+        public async ValueTask<T> ServeAsync<T>(INodeProgram node, int order, Func<KeptTransactions, ValueTask<T>> request)
         {
             if (order < next || (at is not null && !ReferenceEquals(at, node)))
             {
@@ -154,7 +154,7 @@ internal sealed class KeptTransactionClient(ClientWorld world, int number) : Tra
 
             next = order + 1;
             at = node;
-            session ??= new KeptTransactions(node.Transactions, time);
+            session ??= new KeptTransactions(node.Transactions);
             return await request(session);
         }
     }
