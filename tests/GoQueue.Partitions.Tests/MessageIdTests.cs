@@ -25,6 +25,21 @@ public sealed class MessageIdTests
     }
 
     [Fact]
+    public void Ids_that_were_hashed_beforehand_count_only_for_the_batches_that_are_applied()
+    {
+        Log log = new();
+        log.Publish("a");
+        using SharedBuffer passedOver = Log.Batch(["x"], log.End - 1), applied = Log.Batch(["b", "c"], log.End), notWritten = Log.Batch(["y"], log.End + 2);
+        using HashedIds hashed = new();
+        Array.ForEach([passedOver, applied, notWritten], batch => hashed.Add(batch.Span));
+
+        log.Replica.MessageIds.Hashed = hashed;
+        log.Publish("b", "c");
+
+        Assert.Equal(log.Leader.Snapshot(log.End), log.Replica.Snapshot(log.End));
+    }
+
+    [Fact]
     public void U3_what_was_not_appended_is_forgotten_and_known_ids_stay()
     {
         Log log = new();
@@ -234,6 +249,19 @@ public sealed class MessageIdTests
             batch.Release();
         }
 
+        public static SharedBuffer Batch(IEnumerable<string> ids, long offset)
+        {
+            using RecordBatchBuilder builder = new();
+            foreach (string id in ids)
+            {
+                builder.TryAppend(new UnixMillis(1000 + offset), default, true, "x"u8, false, [], int.MaxValue, Encoding.UTF8.GetBytes(id));
+            }
+
+            SharedBuffer batch = builder.Build();
+            RecordBatchHeader.Stamp(batch.Span, new Offset(offset), new LeaderEpoch(1));
+            return batch;
+        }
+
         private void Written(SharedBuffer batch)
         {
             Leader.ApplyAppended(batch.Span);
@@ -247,19 +275,6 @@ public sealed class MessageIdTests
             {
                 Append(Leader.MessageIds.WriteMark(new UnixMillis(Now), Window));
             }
-        }
-
-        private static SharedBuffer Batch(IEnumerable<string> ids, long offset)
-        {
-            using RecordBatchBuilder builder = new();
-            foreach (string id in ids)
-            {
-                builder.TryAppend(new UnixMillis(1000 + offset), default, true, "x"u8, false, [], int.MaxValue, Encoding.UTF8.GetBytes(id));
-            }
-
-            SharedBuffer batch = builder.Build();
-            RecordBatchHeader.Stamp(batch.Span, new Offset(offset), new LeaderEpoch(1));
-            return batch;
         }
     }
 }

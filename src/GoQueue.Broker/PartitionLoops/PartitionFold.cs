@@ -2,6 +2,7 @@ using System.Buffers;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Partitions;
+using GoQueue.Partitions.MessageIds;
 using GoQueue.Partitions.Snapshots;
 using GoQueue.Partitions.Transactions;
 using GoQueue.Storage;
@@ -115,10 +116,13 @@ internal sealed class PartitionFold
 
     /// <summary>Folds what a leader sent, as far as it is in the log: repeats are recognised here after a failover.</summary>
     /// <param name="from">The end of the log before; here and below.</param>
-    public void Fetched(ReadOnlySpan<byte> batches, Offset from)
+    /// <param name="ids">Of the batches.</param>
+    public void Fetched(ReadOnlySpan<byte> batches, Offset from, HashedIds? ids)
     {
         State.Mark(); // what was sent is not taken back batch by batch: truncation restores from a snapshot
+        State.MessageIds.Hashed = ids;
         Apply(batches, from);
+        State.MessageIds.Hashed = null;
     }
 
     /// <summary>As <see cref="Fetched"/>, of a whole segment that was taken over into the log.</summary>

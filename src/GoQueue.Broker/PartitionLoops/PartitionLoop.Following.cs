@@ -75,7 +75,7 @@ internal sealed partial class PartitionLoop
             replication.RetryLater(this);
         }
 
-        fold.Fetched(run.Slice.Span, before);
+        fold.Fetched(run.Slice.Span, before, run.Ids);
         CarryOut(Cell.Appended(partitionLog.EndOffset, ordered, Now));
         hasFetched |= partitionLog.EndOffset > before;
         metrics.Replicated(run.Slice.Length);

@@ -4,7 +4,6 @@ using GoQueue.Core.Fields;
 using GoQueue.Core.Records;
 using GoQueue.Partitions.Parts;
 using GoQueue.Partitions.Pending;
-using GoQueue.Partitions.Schedule;
 
 namespace GoQueue.Partitions.MessageIds;
 
@@ -44,6 +43,9 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
 
     /// <summary>Compaction has to keep what the log holds from here on: a replica that is built from it learns the ids there. None when there are none. Any thread.</summary>
     public Offset FirstNeeded { get; private set; } = Offset.None;
+
+    /// <summary>Of all batches that are applied while it is set; else each is read for its ids.</summary>
+    public HashedIds? Hashed { get; set; }
 
     public override bool IsSearched => true;
 
@@ -86,7 +88,7 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
 
     void IStatePart.Apply(in RecordBatchHeader header, ReadOnlySpan<byte> batch)
     {
-        if (!header.HasMessageIds || !IsJudged(header) || WindowMillis == 0)
+        if (!HashedIds.AreIn(header) || WindowMillis == 0)
         {
             return;
         }
@@ -206,26 +208,11 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
 
     private void AddAll(in RecordBatchHeader header, ReadOnlySpan<byte> batch)
     {
-        using RecordBatchReader reader = RecordBatchReader.OpenStored(batch);
-        if (!header.IsControl)
+        using HashedIds? own = Hashed is null ? new() : null;
+        own?.Add(batch);
+        foreach ((Offset offset, IdHash id) in (own ?? Hashed!).Of(header))
         {
-            foreach ((Offset offset, IdHash id) in reader.Ids())
-            {
-                newest.Add(IdKeys.Of(number, id), offset, header.MaxTimestamp);
-            }
-
-            return;
-        }
-
-        foreach (Record record in reader)
-        {
-            if (IdOfScheduled(record) is { IsNone: false } id)
-            {
-                newest.Add(IdKeys.Of(number, id), record.Offset, header.MaxTimestamp);
-            }
+            newest.Add(IdKeys.Of(number, id), offset, header.MaxTimestamp);
         }
     }
-
-    private static IdHash IdOfScheduled(in Record record) =>
-        ControlRecordKey.TryRead(record.Key, out ControlRecordKey key) && key.Type == StateRecordTypes.MessageScheduled ? ScheduleRecords.IdOf(record.Value) : IdHash.None;
 }

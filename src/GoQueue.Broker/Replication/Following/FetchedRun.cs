@@ -1,5 +1,6 @@
 using GoQueue.Core;
 using GoQueue.Core.Records;
+using GoQueue.Partitions.MessageIds;
 using GoQueue.Replication;
 
 namespace GoQueue.Broker.Replication.Following;
@@ -7,16 +8,20 @@ namespace GoQueue.Broker.Replication.Following;
 /// <summary>Whole batches of one partition, one after the other, as a leader sent them and checked. Owns one reference of its buffer.</summary>
 internal sealed class FetchedRun : IDisposable
 {
-    private FetchedRun(BufferSlice slice, Offset first)
+    private FetchedRun(BufferSlice slice, Offset first, HashedIds? ids)
     {
         Slice = slice;
         First = first;
+        Ids = ids;
     }
 
     public BufferSlice Slice { get; }
 
     /// <summary>Base offset of the first batch.</summary>
     public Offset First { get; }
+
+    /// <summary>Of its messages; null when there are none.</summary>
+    public HashedIds? Ids { get; }
 
     /// <summary>
     /// Checks what a leader sent, once per hop (docs/rules.md, storage rule 3): structure, checksums, offsets that rise, epochs that do not go back and are not
@@ -29,6 +34,7 @@ internal sealed class FetchedRun : IDisposable
         Offset first = Offset.None;
         Offset next = Offset.Zero;
         LeaderEpoch epoch = LeaderEpoch.Zero;
+        HashedIds? ids = null; // of a refused run they are left to the collector
         for (int at = 0; at < length;)
         {
             if (length - at < RecordBatchLayout.HeaderSize)
@@ -52,6 +58,11 @@ internal sealed class FetchedRun : IDisposable
                 return Corrupt($"batch {header.BaseOffset} of epoch {header.LeaderEpoch} follows {next} of epoch {epoch} in the leadership {answer.LeaderEpoch}");
             }
 
+            if (HashedIds.AreIn(header))
+            {
+                (ids ??= new HashedIds()).Add(bytes.Slice(at, (int)header.TotalSize));
+            }
+
             first = first.IsNone ? header.BaseOffset : first;
             next = header.NextOffset;
             epoch = header.LeaderEpoch;
@@ -65,11 +76,15 @@ internal sealed class FetchedRun : IDisposable
 
         bool isSmallPart = length < response.Length / 2;
         return isSmallPart
-            ? new FetchedRun(new BufferSlice(SharedBuffer.CopyOf(bytes), 0, length), first)
-            : new FetchedRun(new BufferSlice(response.Retain(), start, length), first);
+            ? new FetchedRun(new BufferSlice(SharedBuffer.CopyOf(bytes), 0, length), first, ids)
+            : new FetchedRun(new BufferSlice(response.Retain(), start, length), first, ids);
     }
 
-    public void Dispose() => Slice.Buffer.Release();
+    public void Dispose()
+    {
+        Slice.Buffer.Release();
+        Ids?.Dispose();
+    }
 
     private static Error Corrupt(string what) => new(ErrorCode.CorruptBatch, $"the data of a fetch is refused: {what}");
 }
