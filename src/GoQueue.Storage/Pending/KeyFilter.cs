@@ -22,8 +22,8 @@ internal sealed unsafe class KeyFilter : IDisposable
 {
     public const int BlockBytes = 32;
 
-    /// <summary>Keys for which a filter has one large page; so has each time as many.</summary>
-    public const int KeysPerPage = PageBytes * 8 / BitsPerKey;
+    /// <summary>Of a filter of many files, all of which are read for a key that only seems to be there: with 32 bits for each, that is five times as rare.</summary>
+    public const int KeysPerPage = PageBytes * 8 / 32;
 
     private const int WordsPerBlock = 8;
     private const int BitsPerKey = 24;
@@ -60,6 +60,9 @@ internal sealed unsafe class KeyFilter : IDisposable
 
     /// <summary>An empty one with room for so many keys.</summary>
     public static KeyFilter For(long keys) => new((int)Math.Clamp(((keys * BitsPerKey / 8) + BlockBytes - 1) / BlockBytes, 1, MaxBytes / BlockBytes) * WordsPerBlock);
+
+    /// <summary>An empty one of so many large pages.</summary>
+    public static KeyFilter OfPages(long pages) => new((int)Math.Min(pages * PageBytes, MaxBytes) / sizeof(uint));
 
     /// <param name="bytes">Whole blocks. Of none: <see cref="Everything"/>.</param>
     public static KeyFilter Read(ReadOnlySpan<byte> bytes)

@@ -65,8 +65,8 @@ internal sealed class PendingFilters(Func<PendingFile[]> files)
 
             if (known.Length == 0 || known[^1].Room < entries.Entries.Count)
             {
-                long keys = PagesFor(Math.Max(entries.Entries.Count, known.Sum(static part => part.Count) / 2)) * KeyFilter.KeysPerPage; // half as many as all before it: there are few to ask, and little memory waits for keys
-                known = [.. known, new Part(KeyFilter.For(keys)) { Room = keys, FirstSeal = entries.Number }];
+                long pages = PagesFor(Math.Max(entries.Entries.Count, known.Sum(static part => part.Count) / 2)); // half as many as all before it: there are few to ask, and little memory waits for keys
+                known = [.. known, new Part(KeyFilter.OfPages(pages)) { Room = pages * KeyFilter.KeysPerPage, FirstSeal = entries.Number }];
             }
 
             Part newest = known[^1];
