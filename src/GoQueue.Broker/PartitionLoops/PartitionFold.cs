@@ -37,6 +37,7 @@ internal sealed class PartitionFold
     private long savedRecords;
     private bool isSaveDue;
     private Offset activeSegment;
+    private int unsavedRolls;
     private Offset incomingAt = Offset.None; // a leader's snapshot waits for the log to come so far
     private volatile PartitionState whole = new(); // the state, but for the time in which it is restored
     private Offset keptIncomingAt = Offset.None; // it is folded in, and stays until a snapshot of our own is committed
@@ -107,7 +108,7 @@ internal sealed class PartitionFold
 
         Replay(from);
         savedAt = partitionLog.EndOffset == Offset.Zero ? Offset.Zero : partitionLog.NewestStateUpTo(partitionLog.EndOffset); // of an empty log none is needed
-        activeSegment = partitionLog.ActiveSegmentStart;
+        (activeSegment, unsavedRolls) = (partitionLog.ActiveSegmentStart, 0);
         whole = State;
     }
 
@@ -210,16 +211,18 @@ internal sealed class PartitionFold
 
     /// <summary>
     /// After a new segment has begun, or when there are many state records since the last snapshot: as <see cref="Save"/>, but written beside the turns. Flush mode interval or none: a snapshot costs the flush that
-    /// it needs.
+    /// it needs. Many message ids in memory put it off until they are sealed, by one segment at most: else they would be written twice.
     /// </summary>
     public void SaveWhenDue(Offset committed)
     {
-        if (partitionLog.ActiveSegmentStart == activeSegment && State.AppliedRecords - savedRecords < MaxUnsavedRecords)
+        unsavedRolls += partitionLog.ActiveSegmentStart == activeSegment ? 0 : 1;
+        activeSegment = partitionLog.ActiveSegmentStart;
+        if (unsavedRolls <= (State.MessageIds.HoldsMany ? 1 : 0) && State.AppliedRecords - savedRecords < MaxUnsavedRecords)
         {
             return;
         }
 
-        activeSegment = partitionLog.ActiveSegmentStart;
+        unsavedRolls = 0;
         if (savedAt != partitionLog.EndOffset)
         {
             SaveBeside(committed);

@@ -44,6 +44,9 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
     /// <summary>Compaction has to keep what the log holds from here on: a replica that is built from it learns the ids there. None when there are none. Any thread.</summary>
     public Offset FirstNeeded { get; private set; } = Offset.None;
 
+    /// <summary>A snapshot would be much smaller after the next seal.</summary>
+    public bool HoldsMany => appended > MaxInMemory / 10;
+
     /// <summary>Of all batches that are applied while it is set; else each is read for its ids.</summary>
     public HashedIds? Hashed { get; set; }
 

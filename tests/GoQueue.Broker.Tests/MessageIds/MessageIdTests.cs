@@ -151,6 +151,31 @@ public sealed class MessageIdTests
         }
     }
 
+    /// <summary>A MiB holds 20,000 of these messages, and 60,000 ids are sealed together.</summary>
+    [Theory]
+    [InlineData(2 << 20, 60_001)]
+    [InlineData(1 << 20, 42_001)]
+    public async Task The_snapshot_of_a_new_segment_waits_until_many_ids_are_sealed_or_the_next_segment_begins(int segmentBytes, long savedAt)
+    {
+        TestBroker killed = TestBroker.Open();
+        TopicPartition partition = await killed.CreateAsync("orders", new TopicSettingsPatch { SegmentBytes = segmentBytes });
+        string[] all = [.. Enumerable.Range(0, 60_000).Select(static i => $"id-{i:D5}=0123456789012")];
+        foreach (string[] part in all.Chunk(2000))
+        {
+            Assert.True((await killed.PublishAsync(partition, Batches.WithIds(part))).IsOk);
+        }
+
+        await Eventually.TrueAsync(() => Snapshots(killed.Disk.Root).Any(), "a snapshot is written");
+        Assert.Equal(savedAt, Snapshots(killed.Disk.Root).Min());
+        killed.Disk.Crash(CrashMode.DropUnflushed);
+
+        await using TestBroker broker = TestBroker.Open(killed.Disk);
+        Assert.Equal(60, (await broker.PublishAsync(partition, Batches.WithIds([.. all.Where(static (_, i) => i % 1000 == 0)]))).Repeats!.Length);
+
+        static IEnumerable<long> Snapshots(ILogDirectory folder) => folder.List().SelectMany(entry => entry.IsDirectory ? Snapshots(folder.Subdirectory(entry.Name))
+            : entry.Name.EndsWith(".state", StringComparison.Ordinal) ? [long.Parse(entry.Name.Split('.')[0], System.Globalization.CultureInfo.InvariantCulture)] : []);
+    }
+
     [Fact]
     public async Task A_full_disk_takes_no_message_and_remembers_none()
     {
