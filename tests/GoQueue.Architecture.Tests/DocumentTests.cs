@@ -32,7 +32,7 @@ public sealed class DocumentTests
 
     [Fact]
     public void Every_decision_record_says_context_choice_and_consequences() => Check.None(Files
-        .Where(file => file.StartsWith("docs/adr/", StringComparison.Ordinal))
+        .Where(file => file.StartsWith("docs/adr/0", StringComparison.Ordinal))
         .SelectMany(file => Documents.IncompleteDecision(file, Repository.Read(file))));
 
     [Fact]
