@@ -17,7 +17,7 @@ tests:
         job: goqueue
         severity: page
       exp_annotations:
-        summary: Node n1 does not answer
+        summary: Node n1 is unreachable
         runbook_url: docs/runbook.md#goqueuedown
 - name: GoQueueDown stays silent
   interval: 1m
@@ -40,7 +40,7 @@ tests:
     - exp_labels:
         severity: page
       exp_annotations:
-        summary: No node is scraped at all
+        summary: No GoQueue node is being scraped
         runbook_url: docs/runbook.md#goqueueabsent
 - name: GoQueueAbsent stays silent
   interval: 1m
@@ -66,7 +66,7 @@ tests:
         job: goqueue
         severity: page
       exp_annotations:
-        summary: '3 partitions have no leader: neither read nor written'
+        summary: '3 partitions are offline: they have no leader'
         runbook_url: docs/runbook.md#goqueuepartitionsoffline
 - name: GoQueuePartitionsOffline stays silent
   interval: 1m
@@ -90,7 +90,7 @@ tests:
         job: goqueue
         severity: page
       exp_annotations:
-        summary: '2 partitions refuse writes: too few replicas in sync'
+        summary: '2 partitions reject writes: too few in-sync replicas'
         runbook_url: docs/runbook.md#goqueuewritesrefused
 - name: GoQueueWritesRefused stays silent
   interval: 1m
@@ -116,7 +116,7 @@ tests:
         job: goqueue
         severity: page
       exp_annotations:
-        summary: 'No node leads the metadata quorum: nothing can fail over'
+        summary: 'The cluster has no controller: partitions cannot fail over'
         runbook_url: docs/runbook.md#goqueuenocontroller
 - name: GoQueueNoController stays silent
   interval: 1m
@@ -142,7 +142,7 @@ tests:
         job: goqueue
         severity: page
       exp_annotations:
-        summary: A leader was chosen that may lack acknowledged messages
+        summary: An unclean leader election may have lost acknowledged messages
         runbook_url: docs/runbook.md#goqueuemessagesatrisk
 - name: GoQueueMessagesAtRisk stays silent
   interval: 1m
@@ -167,7 +167,7 @@ tests:
         instance: n1
         severity: page
       exp_annotations:
-        summary: Damaged data on n1
+        summary: Data corruption or disk failure on n1
         runbook_url: docs/runbook.md#goqueuedamage
 - name: GoQueueDamage stays silent
   interval: 1m
@@ -198,7 +198,7 @@ tests:
         instance: n1
         severity: page
       exp_annotations:
-        summary: n1 has 5% of its disk left
+        summary: n1 has 5% free disk space
         runbook_url: docs/runbook.md#goqueuediskfull
 - name: GoQueueDiskFull stays silent
   interval: 1m
@@ -226,7 +226,7 @@ tests:
         job: goqueue
         severity: ticket
       exp_annotations:
-        summary: 4 partitions miss a replica
+        summary: 4 partitions are under-replicated
         runbook_url: docs/runbook.md#goqueueunderreplicated
 - name: GoQueueUnderReplicated stays silent
   interval: 1m
@@ -257,7 +257,7 @@ tests:
         instance: n1
         severity: ticket
       exp_annotations:
-        summary: The disk of n1 takes 497.5ms for a flush
+        summary: The p99 fsync latency on n1 is 497.5ms
         runbook_url: docs/runbook.md#goqueueflushslow
 - name: GoQueueFlushSlow stays silent
   interval: 1m
@@ -283,7 +283,7 @@ tests:
         job: goqueue
         severity: ticket
       exp_annotations:
-        summary: The metadata quorum changed its leader 15 times in 15 minutes
+        summary: The metadata quorum held 15 elections in 15 minutes
         runbook_url: docs/runbook.md#goqueueelections
 - name: GoQueueElections stays silent
   interval: 1m
@@ -308,7 +308,7 @@ tests:
         instance: n1
         severity: ticket
       exp_annotations:
-        summary: n1 has no room left within a day, as it goes
+        summary: n1 is predicted to run out of disk space within a day
         runbook_url: docs/runbook.md#goqueuediskfullsoon
 - name: GoQueueDiskFullSoon stays silent
   interval: 1m
@@ -334,7 +334,7 @@ tests:
         topic: orders
         severity: ticket
       exp_annotations:
-        summary: 'Group billing falls behind on orders: 600 messages wait, and more every minute'
+        summary: 'Consumer lag of group billing on orders is growing: 600 messages'
         runbook_url: docs/runbook.md#goqueueconsumersbehind
 - name: GoQueueConsumersBehind stays silent
   interval: 1m
@@ -358,7 +358,7 @@ tests:
         job: goqueue
         severity: ticket
       exp_annotations:
-        summary: 5 messages were given up
+        summary: 5 messages were dead-lettered in the last 10 minutes
         runbook_url: docs/runbook.md#goqueuedeadletters
 - name: GoQueueDeadLetters stays silent
   interval: 1m
@@ -384,7 +384,7 @@ tests:
         section: tls
         severity: ticket
       exp_annotations:
-        summary: The certificate of tls on n1 expires in 10d 0h 0m 0s
+        summary: The tls certificate on n1 expires in 10d 0h 0m 0s
         runbook_url: docs/runbook.md#goqueuecertificateexpires
 - name: GoQueueCertificateExpires stays silent
   interval: 1m
@@ -410,7 +410,7 @@ tests:
         section: peer-tls
         severity: ticket
       exp_annotations:
-        summary: n1 cannot use the new files of peer-tls
+        summary: n1 cannot load the new peer-tls certificate
         runbook_url: docs/runbook.md#goqueuecertificaterefused
 - name: GoQueueCertificateRefused stays silent
   interval: 1m

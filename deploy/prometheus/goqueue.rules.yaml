@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. The scrape job is called goqueue. runbook_url names a part of docs/runbook.md: put the address of your copy before it.
+# Alert rules for Prometheus. The scrape job must be named goqueue. Each runbook_url is a section of docs/runbook.md: prefix it with the URL of your copy.
 # Tests: promtool test rules goqueue.rules.test.yaml
 groups:
   - name: goqueue-page
@@ -8,54 +8,54 @@ groups:
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: "Node {{ $labels.instance }} does not answer"
+          summary: "Node {{ $labels.instance }} is unreachable"
           runbook_url: docs/runbook.md#goqueuedown
       - alert: GoQueueAbsent
         expr: absent(goqueue_build_info)
         for: 5m
         labels: { severity: page }
         annotations:
-          summary: "No node is scraped at all"
+          summary: "No GoQueue node is being scraped"
           runbook_url: docs/runbook.md#goqueueabsent
       - alert: GoQueuePartitionsOffline
         expr: max by (job) (goqueue_cluster_partitions_offline) > 0
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: "{{ $value }} partitions have no leader: neither read nor written"
+          summary: "{{ $value }} partitions are offline: they have no leader"
           runbook_url: docs/runbook.md#goqueuepartitionsoffline
       - alert: GoQueueWritesRefused
         expr: max by (job) (goqueue_cluster_partitions_under_min_isr) > 0
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: "{{ $value }} partitions refuse writes: too few replicas in sync"
+          summary: "{{ $value }} partitions reject writes: too few in-sync replicas"
           runbook_url: docs/runbook.md#goqueuewritesrefused
       - alert: GoQueueNoController
         expr: sum by (job) (goqueue_raft_leader) == 0
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: "No node leads the metadata quorum: nothing can fail over"
+          summary: "The cluster has no controller: partitions cannot fail over"
           runbook_url: docs/runbook.md#goqueuenocontroller
       - alert: GoQueueMessagesAtRisk
         expr: max by (job) (goqueue_cluster_unclean_events) > max by (job) (goqueue_cluster_unclean_events offset 1h)
         labels: { severity: page }
         annotations:
-          summary: "A leader was chosen that may lack acknowledged messages"
+          summary: "An unclean leader election may have lost acknowledged messages"
           runbook_url: docs/runbook.md#goqueuemessagesatrisk
       - alert: GoQueueDamage
         expr: increase(goqueue_storage_scrub_damage_total[1h]) > 0 or increase(goqueue_storage_partition_failures_total[1h]) > 0 or increase(goqueue_replication_corrupt_fetches_total[1h]) > 0
         labels: { severity: page }
         annotations:
-          summary: "Damaged data on {{ $labels.instance }}"
+          summary: "Data corruption or disk failure on {{ $labels.instance }}"
           runbook_url: docs/runbook.md#goqueuedamage
       - alert: GoQueueDiskFull
         expr: goqueue_storage_disk_free_bytes / goqueue_storage_disk_size_bytes < 0.1
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of its disk left"
+          summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} free disk space"
           runbook_url: docs/runbook.md#goqueuediskfull
   - name: goqueue-ticket
     rules:
@@ -64,52 +64,52 @@ groups:
         for: 15m
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $value }} partitions miss a replica"
+          summary: "{{ $value }} partitions are under-replicated"
           runbook_url: docs/runbook.md#goqueueunderreplicated
       - alert: GoQueueFlushSlow
         expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(goqueue_storage_flush_duration_seconds_bucket[5m]))) > 0.25
         for: 10m
         labels: { severity: ticket }
         annotations:
-          summary: "The disk of {{ $labels.instance }} takes {{ $value | humanizeDuration }} for a flush"
+          summary: "The p99 fsync latency on {{ $labels.instance }} is {{ $value | humanizeDuration }}"
           runbook_url: docs/runbook.md#goqueueflushslow
       - alert: GoQueueElections
         expr: max by (job) (changes(goqueue_raft_term[15m])) > 3
         labels: { severity: ticket }
         annotations:
-          summary: "The metadata quorum changed its leader {{ $value }} times in 15 minutes"
+          summary: "The metadata quorum held {{ $value }} elections in 15 minutes"
           runbook_url: docs/runbook.md#goqueueelections
       - alert: GoQueueDiskFullSoon
         expr: predict_linear(goqueue_storage_disk_free_bytes[6h], 86400) < 0
         for: 30m
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $labels.instance }} has no room left within a day, as it goes"
+          summary: "{{ $labels.instance }} is predicted to run out of disk space within a day"
           runbook_url: docs/runbook.md#goqueuediskfullsoon
       - alert: GoQueueConsumersBehind
         expr: sum by (job, group, topic) (goqueue_groups_lag_messages) > 0 and sum by (job, group, topic) (deriv(goqueue_groups_lag_messages[15m])) > 0
         for: 30m
         labels: { severity: ticket }
         annotations:
-          summary: "Group {{ $labels.group }} falls behind on {{ $labels.topic }}: {{ $value }} messages wait, and more every minute"
+          summary: "Consumer lag of group {{ $labels.group }} on {{ $labels.topic }} is growing: {{ $value }} messages"
           runbook_url: docs/runbook.md#goqueueconsumersbehind
       - alert: GoQueueDeadLetters
         expr: sum by (job) (increase(goqueue_groups_dead_letters_total[10m])) > 0
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $value | humanize }} messages were given up"
+          summary: "{{ $value | humanize }} messages were dead-lettered in the last 10 minutes"
           runbook_url: docs/runbook.md#goqueuedeadletters
       - alert: GoQueueCertificateExpires
         expr: goqueue_tls_certificate_expiration_timestamp_seconds - time() < 14 * 86400
         for: 10m
         labels: { severity: ticket }
         annotations:
-          summary: "The certificate of {{ $labels.section }} on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          summary: "The {{ $labels.section }} certificate on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           runbook_url: docs/runbook.md#goqueuecertificateexpires
       - alert: GoQueueCertificateRefused
         expr: goqueue_tls_certificate_refused > 0
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $labels.instance }} cannot use the new files of {{ $labels.section }}"
+          summary: "{{ $labels.instance }} cannot load the new {{ $labels.section }} certificate"
           runbook_url: docs/runbook.md#goqueuecertificaterefused
