@@ -1,7 +1,7 @@
-# Configuration of goqueue-server. `goqueue-server --help` lists all options; a mistake stops the start, and is named.
+# Configuration of goqueue-server. `goqueue-server --help` lists all options. An invalid option prevents startup, and the error names it.
 data: /var/lib/goqueue
 
-# Loopback only, unless told otherwise. Before others can reach this node, decide who may do what:
+# The node listens on loopback by default. To accept remote clients, also enable authentication:
 # bind: 0.0.0.0
 # auth.enabled: true
 
@@ -9,6 +9,6 @@ data: /var/lib/goqueue
 # grpc-port: 9000
 # metrics-port: 9090
 
-# One of several nodes: each has its own name, and all have the same list.
+# In a cluster, give each node a unique node-id and the same peers list.
 # node-id: n1
 # peers: n1=host1:7000,n2=host2:7000,n3=host3:7000

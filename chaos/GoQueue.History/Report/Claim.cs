@@ -15,7 +15,7 @@ public enum ClaimState : byte
     Broken,
 }
 
-/// <summary>What the product claims of one of its interfaces, and which anomalies would break it. The same words as in docs/reliability.md.</summary>
+/// <summary>A guarantee from docs/reliability.md, and the anomalies that would violate it.</summary>
 /// <param name="Anomalies">Ids of the catalog.</param>
 public sealed record Claim(string Api, string Words, string NotClaimed, IReadOnlyList<string> Anomalies, Func<TrialReport, bool> IsUsed)
 {
@@ -24,67 +24,78 @@ public sealed record Claim(string Api, string Words, string NotClaimed, IReadOnl
     [
         new(
             "publish, acks=all",
-            "With replication 3, min ISR 2 and flushing on, an acknowledged message survives any single fault of one node and the loss of power of all nodes at once, at the offset it was told. With fewer replicas than the minimum the publish is refused, never acknowledged weaker.",
-            "Two nodes' disks destroyed, or the same range damaged on every eligible replica.",
+            "With replication factor 3, min ISR 2 and flush mode flush, an acknowledged message survives any single-node fault and "
+                + "a simultaneous power loss on all nodes. It keeps the offset that the response reported. If fewer replicas than the "
+                + "minimum are in sync, the broker rejects the publish.",
+            "Surviving the destruction of two nodes' disks, or corruption of the same range on every eligible replica.",
             ["L1", "L3", "L4", "L6", "L7", "L14", "M3"],
             static trial => trial.Traits.HasAcksAll),
         new(
             "publish, acks=leader",
-            "An acknowledged message survives the crash of the leader's process.",
-            "The loss of the leader's node: the next leader may lack it.",
+            "An acknowledged message survives a crash of the leader's process.",
+            "Surviving the loss of the leader's machine: the next leader may lack the message.",
             ["L3", "L4", "L6", "L7"],
             static trial => trial.Traits.HasAcksLeader),
         new(
             "idempotent publish",
-            "Each message at most once per partition and in order, across retries, changes of leader and restarts, as long as the producer is remembered.",
-            "Across the expiry of the producer's state.",
+            "Each message is stored at most once per partition and in order, across retries, leader changes and restarts.",
+            "Duplicate detection after the producer has been idle for longer than producers.idle.",
             ["L5", "L10", "T11"],
             static trial => trial.Traits.HasIdempotentSends),
         new(
             "fetch",
-            "Only committed messages, in offset order, without gaps; reading again gives the same bytes; what a reader has seen stays.",
-            "A follower may be behind; it never shows what can vanish.",
+            "Consumers receive only committed messages, in offset order and without gaps. Reading an offset again returns the same "
+                + "bytes. A message that a consumer has read is never rolled back.",
+            "Freshness: a follower can lag, but it serves only committed messages.",
             ["L2", "L3", "L7", "L8", "L9", "L12", "L13"],
             static trial => Ok(trial, Operation.Poll)),
         new(
-            "end of a partition",
-            "The end, asked for after an acknowledgement, lies behind the acknowledged message.",
-            "The end that comes along with data is of the moment it was sent.",
+            "end offset",
+            "The end offset is greater than the offset of every message acknowledged before the request.",
+            "The high watermark in a fetch response can be stale: it is the value at the time the response was sent.",
             ["L11", "L12"],
             static trial => Ok(trial, Operation.EndOffset)),
         new(
-            "acknowledging a message of a group",
-            "After the answer the message is never delivered to that group again, through any single fault. A late or foreign receipt changes nothing and is told so. What is not acknowledged is delivered again, or is among the dead letters.",
-            "That a message is worked on once: a consumer can die between its work and the acknowledgement, and leases are lost with the partition's leader.",
+            "acknowledging a message in a shared group",
+            "After a successful acknowledgement, the message is never redelivered to that group, even after a single-node fault. "
+                + "The broker reports an expired or foreign receipt and ignores it. An unacknowledged message is redelivered or dead-"
+                + "lettered.",
+            "Exactly-once processing: a consumer can crash before it acknowledges, and leases are lost when the partition's leader "
+                + "fails.",
             ["Q1", "Q2", "Q3", "Q4", "Q5", "Q6", "Q8", "Q9", "Q10"],
             static trial => Ok(trial, Operation.Ack)),
         new(
             "committing an offset",
-            "The newest acknowledged commit is where the next member begins. A member that lost the partition cannot move it.",
+            "The next owner of the partition starts at the latest acknowledged commit. A member that has lost the partition cannot "
+                + "change the committed offset.",
             "-",
             ["O1", "O2", "O4", "O5"],
             static trial => Ok(trial, Operation.Commit)),
         new(
-            "assignment of an exclusive group",
-            "One member at a time may read and commit a partition; it goes to another one only after the one before gave it back or was put out.",
-            "That a paused process knows that it was put out: its commits are refused, its other effects are its own.",
+            "partition assignment in an exclusive group",
+            "Only one member at a time may read a partition and commit its offsets. The partition is reassigned only after its "
+                + "owner has released it or has been evicted from the group.",
+            "A paused process may not know that it was evicted. The broker rejects its commits, but cannot prevent its other side "
+                + "effects.",
             ["O3", "O6"],
             static trial => Ok(trial, Operation.Subscribe)),
         new(
             "topics and their settings",
-            "Creating, deleting and changing are linearizable; what was confirmed survives the loss of a minority of the nodes.",
+            "Creating, altering and deleting topics are linearizable. A confirmed change survives the loss of a minority of the "
+                + "nodes.",
             "-",
             ["M1", "M2", "M5", "M6"], // M4 and M7 need facts of Raft that no node tells: a run of real processes says nothing about them, the simulator does
             static trial => Ok(trial, Operation.Create) || Ok(trial, Operation.CasConfig)),
         new(
             "recovery",
-            "Within the bound after the last fault every partition takes and gives messages again, without anybody's help.",
-            "While a majority of the nodes, or the minimum of a partition's replicas, is gone.",
+            "Within the time limit after the last fault, every partition accepts and delivers messages again without operator "
+                + "action.",
+            "Availability while a majority of the nodes is down, or while a partition has fewer replicas than its minimum.",
             ["L15"],
             static trial => trial.Faults.Count > 0),
         new(
-            "a time-out",
-            "Says that the outcome is unknown; trying again with the same producer is safe.",
+            "any timeout",
+            "A timeout means that the outcome is unknown. Retrying with the same producer is safe.",
             "-",
             ["L5", "L6"],
             static trial => trial.Verdict.Operations.Any(static count => count.Info > 0)),

@@ -413,7 +413,7 @@ export async function scenarios(kit) {
     await until('all nodes tell the same time', async () => { const told = await times(one); return told.length > 0 && JSON.stringify(told) === JSON.stringify(await times(other)); });
     await shoot('node-gone');
     await page.getByRole('link', { name: 'What to do: runbook' }).first().click();
-    await see(/has not answered|No replica|Fewer replicas|has lacked a replica/);
+    await see(/has not responded|no available replica|Fewer replicas|has been under-replicated/);
     await redriven();
   });
 }

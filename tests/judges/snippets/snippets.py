@@ -24,6 +24,9 @@ ELSEWHERE = {
 FOLLOWED = {"cli", "client", "cluster", "jobs", "kafka", "testing"}
 
 PREPARE = {
+    "backup": """
+        goqueue topic create orders
+        goqueue produce orders -m kept""",
     "groups": """
         goqueue topic create orders
         goqueue produce orders -m late
