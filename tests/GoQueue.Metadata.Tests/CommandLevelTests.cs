@@ -50,6 +50,17 @@ public sealed class CommandLevelTests
     }
 
     [Fact]
+    public void A_cluster_at_level_1_keeps_the_fields_of_level_1()
+    {
+        MetadataImage image = StateAfter(new FormClusterCommand("one") { Level = FormatLevel.One }).Image;
+        CreateTopicCommand create = Create(1) with { Creator = new Creator("ada", string.Empty) };
+        RegisterBrokerCommand register = Register("n1", 1) with { Endpoints = Endpoints("one", 7000) with { Kafka = new("one", 9092) } };
+
+        Assert.Same(create, CommandLevel.Fit(create, image, static _ => FormatLevel.One).Value);
+        Assert.Same(register, CommandLevel.Fit(register, image, static _ => FormatLevel.One).Value);
+    }
+
+    [Fact]
     public void The_level_of_a_cluster_begins_with_that_of_its_nodes_and_never_falls()
     {
         MetadataState state = OldCluster();
@@ -79,7 +90,7 @@ public sealed class CommandLevelTests
     [Fact]
     public void A_level_above_that_of_this_program_is_refused_by_name()
     {
-        Error error = MetadataCommandCodec.Decode(Encoded(new RaiseLevelCommand(2))).Error;
+        Error error = MetadataCommandCodec.Decode(Encoded(new RaiseLevelCommand(FormatLevel.Newest + 1))).Error;
 
         Assert.Equal(ErrorCode.UnsupportedBatchVersion, error.Code);
         Assert.Contains("newer goqueue-server", error.Detail, StringComparison.Ordinal);

@@ -168,7 +168,7 @@ public sealed class DeletedTopicTests
     [Fact]
     public void The_golden_snapshot_with_deleted_topics_reads_and_writes_the_same()
     {
-        MetadataState state = StateAfter(
+        MetadataState state = LevelOneStateAfter(
             Create(1, "a", partitions: 1),
             Create(2, "b", partitions: 1),
             Change(new TransactionChange.Begin("late", 60_000, true, string.Empty)),

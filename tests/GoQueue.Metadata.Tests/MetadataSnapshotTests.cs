@@ -71,6 +71,32 @@ public sealed class MetadataSnapshotTests
     }
 
     [Fact]
+    public void A_cluster_at_level_2_writes_version_7_which_ends_with_the_level()
+    {
+        MetadataState state = MetadataState.ReadSnapshot(Golden("metadata-snapshot-v5.hex")).Value;
+        state.Apply(new RaiseLevelCommand(2), state.Image.Version);
+
+        byte[] snapshot = state.Snapshot();
+        MetadataState read = MetadataState.ReadSnapshot(snapshot).Value;
+
+        Assert.Equal((7, 2, 2), (snapshot[3], snapshot[^1], read.Image.Level));
+        Assert.Equal(state.Image.ToText(), read.Image.ToText());
+        Assert.Equal(snapshot, read.Snapshot());
+    }
+
+    [Theory]
+    [InlineData(1, ErrorCode.CorruptLog)]
+    [InlineData(3, ErrorCode.UnsupportedBatchVersion)]
+    public void Version_7_with_another_level_is_rejected(byte level, ErrorCode expected)
+    {
+        byte[] snapshot = new MetadataState().Snapshot();
+        snapshot[^1] = level;
+        BinaryPrimitives.WriteUInt32BigEndian(snapshot.AsSpan(4), Crc32C.Compute(snapshot.AsSpan(8)));
+
+        Assert.Equal(expected, MetadataState.ReadSnapshot(snapshot).Error.Code);
+    }
+
+    [Fact]
     public void Replay_from_any_snapshot_ends_in_the_same_digest()
     {
         IReadOnlyList<MetadataCommand> commands = RandomCommands(seed: 5, count: 600);
@@ -127,12 +153,12 @@ public sealed class MetadataSnapshotTests
     public void A_newer_format_is_refused_by_name()
     {
         byte[] snapshot = SampleState().Snapshot();
-        snapshot[3] = 7;
+        snapshot[3] = 8;
 
         Error error = MetadataState.ReadSnapshot(snapshot).Error;
 
         Assert.Equal(ErrorCode.UnsupportedBatchVersion, error.Code);
-        Assert.Contains("format version 7", error.Detail, StringComparison.Ordinal);
+        Assert.Contains("format version 8", error.Detail, StringComparison.Ordinal);
     }
 
     [Fact]

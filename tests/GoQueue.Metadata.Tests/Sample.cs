@@ -159,9 +159,19 @@ internal static class Sample
     }
 
     /// <summary>A state after these commands at positions 0, 1, 2, ...</summary>
-    public static MetadataState StateAfter(params IReadOnlyList<MetadataCommand> commands)
+    public static MetadataState StateAfter(params IReadOnlyList<MetadataCommand> commands) => Applied(new MetadataState(), commands);
+
+    /// <summary>The same at format level 1, without a cluster id. The empty state is read from a snapshot of version 5.</summary>
+    public static MetadataState LevelOneStateAfter(params IReadOnlyList<MetadataCommand> commands)
     {
-        MetadataState state = new();
+        byte[] empty = new MetadataState().Snapshot()[..^1];
+        empty[3] = 5;
+        System.Buffers.Binary.BinaryPrimitives.WriteUInt32BigEndian(empty.AsSpan(4), Crc32C.Compute(empty.AsSpan(8)));
+        return Applied(MetadataState.ReadSnapshot(empty).Value, commands);
+    }
+
+    private static MetadataState Applied(MetadataState state, IReadOnlyList<MetadataCommand> commands)
+    {
         for (int i = 0; i < commands.Count; i++)
         {
             state.Apply(commands[i], i);

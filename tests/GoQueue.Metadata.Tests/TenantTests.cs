@@ -141,7 +141,7 @@ public sealed class TenantTests
     public void A_snapshot_knows_who_made_what()
     {
         Creator creator = new("ada", "importer");
-        MetadataState state = StateAfter(Create(1, "a") with { Creator = creator }, Create(2, "b") with { Creator = creator }, Create(3, "c"), new DeleteTopicCommand(Id(2)) { At = Created, KeptUntil = new UnixMillis(Created.Value + 1000) });
+        MetadataState state = LevelOneStateAfter(Create(1, "a") with { Creator = creator }, Create(2, "b") with { Creator = creator }, Create(3, "c"), new DeleteTopicCommand(Id(2)) { At = Created, KeptUntil = new UnixMillis(Created.Value + 1000) });
         Begin(state, 10, creator, "t");
 
         byte[] snapshot = state.Snapshot();
@@ -152,7 +152,7 @@ public sealed class TenantTests
         Assert.True(read.Image.TryGetTopic("a", out TopicImage? topic));
         Assert.Equal(creator, topic.Creator);
         Assert.Equal(creator, read.Image.Transactions.Open.Single().Creator);
-        Assert.Equal(5, StateAfter(Create(3, "c")).Snapshot()[3]); // as nodes read it that do not know of it
+        Assert.Equal(5, LevelOneStateAfter(Create(3, "c")).Snapshot()[3]); // as nodes read it that do not know of it
     }
 
     private static ErrorCode[] Begin(MetadataState state, long version, params string[] names) => Begin(state, version, Creator.None, names);

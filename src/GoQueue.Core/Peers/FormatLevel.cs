@@ -1,17 +1,23 @@
 namespace GoQueue.Core.Peers;
 
 /// <summary>
-/// Which formats a program reads: commands and snapshots of the metadata, batches, messages between nodes. A node says its level in the greeting of every link; what
-/// needs a higher one than the cluster has is not written (docs/adr/0054).
+/// The formats that a program can read: metadata commands and snapshots, record batches, and messages between nodes. A node announces
+/// its level in the handshake of every link. Nothing that needs a higher level than the cluster's is written (docs/adr/0054).
 /// </summary>
 public static class FormatLevel
 {
-    /// <summary>Of programs that say nothing of levels.</summary>
+    /// <summary>Level 0: programs that announce no level.</summary>
     public const byte First = 0;
 
+    /// <summary>Level 1: consumer groups, transactions, delayed messages, schemas, access control and tenants.</summary>
+    public const byte One = 1;
+
+    /// <summary>Level 2: peer authentication with a cluster secret, and metadata snapshots that store the level.</summary>
+    public const byte Two = 2;
+
     /// <summary>
-    /// Of this program. Whoever adds a command, a field or a message that the last release does not read raises it, once between two releases, and says in
-    /// <c>CommandLevel</c> of the metadata, or where it is written, that it needs this level.
+    /// The level of this program. It rises at most once between two releases. A new command, field or message declares the level that
+    /// it needs in <c>CommandLevel</c>, or in the code that writes it.
     /// </summary>
-    public const byte Newest = 1;
+    public const byte Newest = Two;
 }

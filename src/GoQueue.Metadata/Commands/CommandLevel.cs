@@ -11,6 +11,11 @@ public static class CommandLevel
     /// <summary>The lowest level whose programs read the command and do the same with it.</summary>
     public static byte Of(MetadataCommand command)
     {
+        if (command is FormClusterCommand { Level: > FormatLevel.One } later)
+        {
+            return later.Level;
+        }
+
         bool isOld = command.BasedOn is null && command switch
         {
             FormClusterCommand form => form.Level == FormatLevel.First,
@@ -22,14 +27,14 @@ public static class CommandLevel
             AllocateProducerIdsCommand or AlterBrokerCommand or UnregisterBrokerCommand or AlterPartitionsCommand or AlterInSyncCommand or ReportLossCommand or SetReassignmentRateCommand => true,
             _ => false,
         };
-        return isOld ? FormatLevel.First : (byte)1;
+        return isOld ? FormatLevel.First : FormatLevel.One;
     }
 
     /// <summary>What may be written in a cluster of this level. Without what nobody asked for; the rest is refused (InvalidArgument), with the nodes that are to be upgraded.</summary>
     /// <param name="levelOf">Of a node; null when it is not known.</param>
     public static Result<MetadataCommand> Fit(MetadataCommand command, MetadataImage image, Func<NodeId, byte?> levelOf)
     {
-        if (image.Level >= FormatLevel.Newest || command is RaiseLevelCommand)
+        if (command is RaiseLevelCommand || Of(command) <= image.Level)
         {
             return command;
         }

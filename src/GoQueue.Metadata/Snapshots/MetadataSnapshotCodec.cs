@@ -21,15 +21,16 @@ using GoQueue.Metadata.Transactions;
 namespace GoQueue.Metadata.Snapshots;
 
 /// <summary>
-/// Bytes of a metadata snapshot, version 6 (docs/internals/metadata-snapshot.md), or 5 where nothing is known that came with 6; versions 1 to 4 are still read. Canonical: topics in
-/// ordinal name order, every value at its one place, so that the checksum of the whole is a digest of the state. What a reader accepts of versions 5 and 6 it writes back unchanged.
-/// A cluster of level 0 has version 2, and nothing that needs a later one: a node of its release may be sent the snapshot.
+/// Encodes metadata snapshots (docs/internals/metadata-snapshot.md). The cluster's format level selects the version, so that every node
+/// can read the snapshot: version 2 at level 0, version 5 or 6 at level 1, and version 7 from level 2. Versions 1, 3 and 4 are only read.
+/// The encoding is canonical, so the checksum is a digest of the state, and a snapshot of version 5 or later is written back unchanged.
 /// </summary>
 internal static class MetadataSnapshotCodec
 {
     private const ushort Magic = 0x4751; // "GQ"
     private const byte Kind = (byte)'M';
-    private const byte Version = 6;
+    private const byte Version = 7;
+    private const byte CreatorsVersion = 6;
     private const byte OldestVersion = 1;
     private const byte FirstLevelVersion = 2;
     private const int HeaderSize = 8;
@@ -37,7 +38,8 @@ internal static class MetadataSnapshotCodec
     public static void Write(MetadataImage image, IBufferWriter<byte> destination)
     {
         ArrayBufferWriter<byte> body = new();
-        bool haveCreators = HaveCreators(image);
+        byte format = VersionOf(image);
+        bool haveCreators = format >= CreatorsVersion;
         body.WriteInt64(image.Version);
         body.WriteName(image.ClusterId ?? string.Empty);
         body.WriteInt64(image.NextProducerId.Value);
@@ -71,10 +73,15 @@ internal static class MetadataSnapshotCodec
             body.WriteJobs(image.Jobs);
         }
 
+        if (image.Level >= FormatLevel.Two)
+        {
+            body.WriteByte(image.Level);
+        }
+
         Span<byte> head = destination.GetSpan(HeaderSize);
         BinaryPrimitives.WriteUInt16BigEndian(head, Magic);
         head[2] = Kind;
-        head[3] = image.Level == FormatLevel.First ? FirstLevelVersion : (byte)(haveCreators ? Version : Version - 1);
+        head[3] = format;
         BinaryPrimitives.WriteUInt32BigEndian(head[4..], Crc32C.Compute(body.WrittenSpan));
         destination.Advance(HeaderSize);
         destination.Write(body.WrittenSpan);
@@ -101,6 +108,13 @@ internal static class MetadataSnapshotCodec
 
         return ReadImage(new FieldReader(snapshot[HeaderSize..]), format: snapshot[3]);
     }
+
+    private static byte VersionOf(MetadataImage image) => image.Level switch
+    {
+        FormatLevel.First => FirstLevelVersion,
+        FormatLevel.One => (byte)(HaveCreators(image) ? CreatorsVersion : CreatorsVersion - 1),
+        _ => Version,
+    };
 
     /// <summary>Whether it has to be version 6: it is known who made something, or users or clients have limits that only tenants had.</summary>
     private static bool HaveCreators(MetadataImage image) =>
@@ -188,6 +202,15 @@ internal static class MetadataSnapshotCodec
             return Corrupt("its jobs are cut short, out of order or out of bounds");
         }
 
+        byte level = format <= FirstLevelVersion ? FormatLevel.First : format < Version ? FormatLevel.One : from.ReadByte();
+        if (level > FormatLevel.Newest)
+        {
+            return new Error(
+                ErrorCode.UnsupportedBatchVersion,
+                $"the metadata snapshot has format level {level}, and this program supports up to {FormatLevel.Newest}; " +
+                "start a newer goqueue-server");
+        }
+
         if (!from.IsAtEnd)
         {
             return Corrupt("bytes follow its last field");
@@ -196,7 +219,7 @@ internal static class MetadataSnapshotCodec
         MetadataImage image = new()
         {
             Version = version,
-            Level = format <= FirstLevelVersion ? FormatLevel.First : (byte)1,
+            Level = level,
             ClusterId = clusterId.Length > 0 ? clusterId : null,
             NextProducerId = nextProducerId,
             ReassignmentBytesPerSecond = reassignmentRate,
@@ -213,7 +236,7 @@ internal static class MetadataSnapshotCodec
             DeletedTopics = deletedTopics,
             Jobs = jobs,
         };
-        return format < 5 || HaveCreators(image) == (format == Version) ? image : Corrupt($"it is written as version {format} without need");
+        return format < 5 || VersionOf(image) == format ? image : Corrupt($"it is written as version {format} without need");
     }
 
     private static Result<TopicRegistry> ReadTopics(ref FieldReader from, Dictionary<string, NodeId> nodes, long version, int reassignmentTotal, byte format)
