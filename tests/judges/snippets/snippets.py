@@ -1,6 +1,6 @@
 """Runs the shell blocks of docs/*.md against a broker. Lines that begin with { are the answer to the command before them: the real one has to have the same fields.
 
-README.md and docs/jobs.md are run by the judge first-steps, docs/kafka.md by kafka, the C# of client.md and testing.md by packages, docs/cli.md is written by the program itself.
+README.md, docs/getting-started.md and docs/jobs.md are run by the judge first-steps, docs/kafka.md by kafka, the C# of client.md and testing.md by packages, docs/cli.md is written by the program itself.
 """
 import json
 import os
@@ -21,18 +21,12 @@ ELSEWHERE = {
 }
 
 # Pages that other judges follow.
-FOLLOWED = {"cli", "client", "cluster", "jobs", "kafka", "testing"}
+FOLLOWED = {"cli", "client", "cluster", "getting-started", "jobs", "kafka", "testing"}
 
 PREPARE = {
     "backup": """
         goqueue topic create orders
         goqueue produce orders -m kept""",
-    "groups": """
-        goqueue topic create orders
-        goqueue produce orders -m late
-        receipt=$(curl -fsS localhost:8080/v1/groups/billing/poll -H 'content-type: application/json' -d '{"topic":"orders","waitMs":5000}' | jq -r '.messages[0].receipt')
-        curl -fsS localhost:8080/v1/groups/billing/reject -H 'content-type: application/json' -d "{\\"receipts\\":[\\"$receipt\\"],\\"reason\\":\\"Timeout\\"}"
-        goqueue dlq redrive orders --reason Timeout --dry-run""",
     "rest-api": """
         for name in orders reports; do goqueue topic create $name --partitions 3; done
         for partition in 0 1 2; do seq 50 | goqueue produce orders --partition $partition --header trace=4711; done""",
