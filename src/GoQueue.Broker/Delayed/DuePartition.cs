@@ -30,6 +30,7 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
     private UnixMillis next = ScheduleView.Never; // under the gate: when to look again
     private LeaderEpoch leadership = LeaderEpoch.None; // of the last look; owned by the rounds
     private Task working = Task.CompletedTask;
+    private volatile bool isWorking;
     private long now;
     private ScheduleView? readAhead; // owned by who works: what is to be delivered next, in the leadership
     private volatile bool isStopping;
@@ -42,7 +43,7 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
 
     public bool HasEnded => partition.HasEnded && working.IsCompleted;
 
-    public bool IsIdle => working.IsCompleted;
+    public bool IsIdle => !isWorking;
 
     /// <summary>When the next message is due; null while it is delivering or has to.</summary>
     public UnixMillis? NextDue(UnixMillis time)
@@ -76,7 +77,7 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
     public UnixMillis Look(UnixMillis time)
     {
         Volatile.Write(ref now, time.Value);
-        if (!working.IsCompleted || partition.LeadingEpoch == LeaderEpoch.None)
+        if (isWorking || partition.LeadingEpoch == LeaderEpoch.None)
         {
             return ScheduleView.Never;
         }
@@ -99,7 +100,8 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
         }
 
         leadership = partition.LeadingEpoch;
-        working = WorkAsync(leadership);
+        isWorking = true;
+        working = WorkAndWakeAsync(leadership);
         return ScheduleView.Never;
     }
 
@@ -107,6 +109,24 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
     {
         isStopping = true;
         return working;
+    }
+
+    /// <summary>
+    /// The partition becomes idle before the wake-up. The task completes only afterwards, so a loop that waited for the task could
+    /// wake, still find the partition busy, and sleep past the next due time.
+    /// </summary>
+    private async Task WorkAndWakeAsync(LeaderEpoch epoch)
+    {
+        try
+        {
+            await WorkAsync(epoch);
+        }
+        finally
+        {
+            isWorking = false;
+        }
+
+        signal.Wake();
     }
 
     private async Task WorkAsync(LeaderEpoch epoch)
@@ -141,8 +161,6 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
         {
             Expect(mayBeAheadSince is null ? again : new UnixMillis(Math.Min(again.Value, Volatile.Read(ref now) + (long)DueClock.Confirmation.TotalMilliseconds)));
         }
-
-        signal.Wake();
     }
 
     /// <summary>Schedules whose next run is later than their rule has it go on as they should have.</summary>

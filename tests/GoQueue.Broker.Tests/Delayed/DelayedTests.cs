@@ -56,6 +56,24 @@ public sealed class DelayedTests
         await Eventually.TrueAsync(async () => (await ReadAsync(broker, partition)).Count == 1, "the message is visible");
     }
 
+    /// <summary>The broker reads the second message ahead together with the first, before the third exists.</summary>
+    [Fact]
+    public async Task A_message_that_is_published_between_two_others_comes_without_a_further_one()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("orders");
+        await ScheduleAsync(broker, partition, 1000, "first");
+        await ScheduleAsync(broker, partition, 1500, "next");
+        broker.Time.Advance(TimeSpan.FromMilliseconds(1000));
+        await Eventually.TrueAsync(async () => (await ReadAsync(broker, partition)).Count == 1, "the first is visible");
+        await ScheduleAsync(broker, partition, 5000, "between");
+        broker.Time.Advance(TimeSpan.FromMilliseconds(500));
+        await Eventually.TrueAsync(async () => (await ReadAsync(broker, partition)).Count == 2, "the next is visible");
+
+        broker.Time.Advance(TimeSpan.FromMilliseconds(4500));
+        await Eventually.TrueAsync(async () => (await ReadAsync(broker, partition)).Count == 3, "the one between is visible");
+    }
+
     [Fact]
     public async Task All_that_waits_in_a_partition_can_be_read_page_by_page()
     {
