@@ -83,6 +83,17 @@ public sealed class GrpcServicesTests
         Assert.Equal(StatusCode.NotFound, unknown.Status);
     }
 
+    [Fact]
+    public async Task Health_reports_every_service_of_the_proto_files()
+    {
+        await using GrpcHost host = await GrpcHost.StartAsync();
+        Assert.Contains("goqueue.v1.Tenants", ServicesInProtoFiles());
+        foreach (string service in ServicesInProtoFiles())
+        {
+            Assert.Equal(ServingStatus.Serving, await CheckAsync(host, service));
+        }
+    }
+
     [Theory]
     [InlineData("/grpc.reflection.v1.ServerReflection/ServerReflectionInfo")]
     [InlineData("/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo")]
@@ -92,7 +103,7 @@ public sealed class GrpcServicesTests
         await using GrpcDuplex call = await host.Client.OpenAsync(path);
         await call.WriteAsync(new ServerReflectionRequest { ListServices = "" });
         ServerReflectionResponse? list = await call.ReadAsync<ServerReflectionResponse>();
-        Assert.Contains("goqueue.v1.GoQueue", list!.ListServicesResponse.Service.Select(service => service.Name));
+        Assert.Equal(ServicesInProtoFiles(), list!.ListServicesResponse.Service.Select(service => service.Name).Order(StringComparer.Ordinal));
         foreach (string service in list.ListServicesResponse.Service.Select(service => service.Name))
         {
             await call.WriteAsync(new ServerReflectionRequest { FileContainingSymbol = service });
@@ -115,6 +126,17 @@ public sealed class GrpcServicesTests
         Assert.Equal((int)StatusCode.Unimplemented, (await call.ReadAsync<ServerReflectionResponse>())!.ErrorResponse.ErrorCode);
         call.CompleteWriting();
         Assert.Equal(StatusCode.OK, (await call.EndAsync()).Status);
+    }
+
+    private static IEnumerable<string> ServicesInProtoFiles()
+    {
+        static IEnumerable<string> Declared(string file, string keyword) => File.ReadLines(file)
+            .Where(line => line.StartsWith(keyword + " ", StringComparison.Ordinal))
+            .Select(static line => line.Split(' ', ';')[1]);
+
+        return Directory.EnumerateFiles(Path.Combine(Fixtures.Repository.Root, "proto"), "*.proto", SearchOption.AllDirectories)
+            .SelectMany(static file => Declared(file, "service").Select(service => $"{Declared(file, "package").Single()}.{service}"))
+            .Order(StringComparer.Ordinal);
     }
 
     private static async Task<ServingStatus> CheckAsync(GrpcHost host, string service)

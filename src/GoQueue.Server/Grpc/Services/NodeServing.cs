@@ -9,8 +9,8 @@ namespace GoQueue.Server.Grpc.Services;
 /// </summary>
 internal sealed class NodeServing
 {
-    /// <summary>What clients may ask health for: the node as a whole, and services by name.</summary>
-    private static readonly string[] Names = ["", "goqueue.v1.GoQueue", "goqueue.v1.Cluster", "goqueue.v1.Access", "goqueue.v1.Groups", "goqueue.v1.Delayed", "goqueue.v1.Schedules", "grpc.health.v1.Health"];
+    /// <summary>The names that a health check accepts. The empty name is the whole node.</summary>
+    private static readonly string[] Names = ["", .. ServedServices.Names];
 
     private volatile bool isServing;
 
