@@ -41,10 +41,13 @@ internal static class Welcome
         text.AppendLine();
         text.AppendLine(CultureInfo.InvariantCulture, $"  {program} topic create orders{server}");
         text.AppendLine(CultureInfo.InvariantCulture, $"  {program} produce orders -m hello --key customer-1{server}");
-        text.AppendLine(CultureInfo.InvariantCulture, $"  {program} consume orders --from-beginning --follow{server}");
+        text.AppendLine(CultureInfo.InvariantCulture, $"  {program} consume orders --from-beginning{server}");
         text.AppendLine();
-        text.AppendLine(CultureInfo.InvariantCulture, $"  {curl} {http}://{ready.Http}/v1/topics/orders/publish -H 'content-type: application/json' -d '{{\"key\":\"customer-1\",\"value\":\"hello\"}}'");
-        text.AppendLine(CultureInfo.InvariantCulture, $"  {curl} '{http}://{ready.Http}/v1/topics/orders/partitions/0/messages?offset=0'");
+        text.AppendLine(Post("/v1/topics/orders/publish", """{"key":"customer-1","value":"hello"}"""));
+        // A poll reads every partition, so it returns the messages wherever their key has put them.
+        text.AppendLine(Post("/v1/groups/billing/poll", """{"topic":"orders","waitMs":5000}"""));
         return text.ToString();
+
+        string Post(string path, string body) => $"  {curl} {http}://{ready.Http}{path} -H 'content-type: application/json' -d '{body}'";
     }
 }
