@@ -48,6 +48,9 @@ internal sealed record ClusterShape
 
     public GroupOptions Groups { get; init; } = new();
 
+    /// <summary>Whether the CPUs count as busy. Small transactions linger only then.</summary>
+    public required Func<bool> IsMachineBusy { get; init; }
+
     /// <summary>What every node does wrong before its clients.</summary>
     public PlantedFault Fault { get; init; }
 }
@@ -126,6 +129,7 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
             Metrics = new BrokerMetrics(meters),
             Peers = launch.Hosts.Count > 1 ? launch.Peers : null,
             Quorum = metadata,
+            IsMachineBusy = shape.IsMachineBusy,
         };
         BrokerOptions options = new()
         {

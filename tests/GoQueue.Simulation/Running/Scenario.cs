@@ -7,6 +7,9 @@ internal sealed record RunReport(string Scenario, ulong Seed, ulong Digest, long
 {
     /// <summary>Messages that consumer groups acknowledged before the faults ended; null where there are none.</summary>
     public int? SettledUnderFaults { get; init; }
+
+    /// <summary>How often a transactional batch or a metadata command lingered; null in scenarios without busy CPUs.</summary>
+    public int? Lingered { get; init; }
 }
 
 /// <summary>How much one run does.</summary>

@@ -8,7 +8,10 @@ internal sealed record BatchTally(string Scenario, ulong First, ulong Last, int 
     /// <summary>As <see cref="RunReport.SettledUnderFaults"/>, of all runs. Zero after many means that they proved nothing.</summary>
     public int? SettledUnderFaults { get; init; }
 
-    public bool ProvesNothing => SettledUnderFaults == 0 && Runs - Failures >= FewRuns;
+    /// <summary>The sum of <see cref="RunReport.Lingered"/>. Zero after many runs means that they never reached lingering.</summary>
+    public int? Lingered { get; init; }
+
+    public bool ProvesNothing => (SettledUnderFaults == 0 || Lingered == 0) && Runs - Failures >= FewRuns;
 
     private const int FewRuns = 10;
 }
@@ -71,6 +74,7 @@ internal sealed class SeedBatch(IReadOnlyList<Scenario> scenarios, ulong from, i
             SimulatedTime = before.SimulatedTime + (outcome.Report?.SimulatedTime ?? TimeSpan.Zero),
             Failures = before.Failures + (outcome.Failure is null ? 0 : 1),
             SettledUnderFaults = outcome.Report?.SettledUnderFaults is { } settled ? settled + (before.SettledUnderFaults ?? 0) : before.SettledUnderFaults,
+            Lingered = outcome.Report?.Lingered is { } lingered ? lingered + (before.Lingered ?? 0) : before.Lingered,
         };
     }
 }

@@ -74,7 +74,8 @@ internal static class SimulationCommand
         {
             string verdict = tally.Failures == 0 && !tally.ProvesNothing ? "ok   " : "FAIL ";
             string settled = tally.SettledUnderFaults is { } messages ? $", {messages:N0} messages of groups settled under faults" : "";
-            Console.WriteLine($"{verdict} simulation {tally.Scenario,-8} seeds {tally.First} to {tally.Last}: {tally.Steps:N0} steps, {tally.SimulatedTime.TotalMinutes:0} simulated minutes, {tally.Failures} failures{settled}");
+            string lingered = tally.Lingered is { } times ? $", lingered {times:N0} times" : "";
+            Console.WriteLine($"{verdict} simulation {tally.Scenario,-12} seeds {tally.First} to {tally.Last}: {tally.Steps:N0} steps, {tally.SimulatedTime.TotalMinutes:0} simulated minutes, {tally.Failures} failures{settled}{lingered}");
         }
 
         Console.WriteLine($"      {batch.Tallies.Sum(tally => tally.Runs)} runs in {watch.Elapsed.TotalSeconds:0} s");

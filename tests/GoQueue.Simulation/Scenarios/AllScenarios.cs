@@ -5,7 +5,19 @@ namespace GoQueue.Simulation.Scenarios;
 /// <summary>Every world that can be run.</summary>
 internal static class AllScenarios
 {
-    public static IReadOnlyList<Scenario> List { get; } = [RaftScenario.Scenario, BrokerScenarios.Lone, BrokerScenarios.Cluster, BrokerScenarios.Disks, BrokerScenarios.Large, BrokerScenarios.Groups, BrokerScenarios.Members, BrokerScenarios.Delays, BrokerScenarios.Transactions];
+    public static IReadOnlyList<Scenario> List { get; } =
+    [
+        RaftScenario.Scenario,
+        BrokerScenarios.Lone,
+        BrokerScenarios.Cluster,
+        BrokerScenarios.Disks,
+        BrokerScenarios.Large,
+        BrokerScenarios.Groups,
+        BrokerScenarios.Members,
+        BrokerScenarios.Delays,
+        BrokerScenarios.Transactions,
+        BrokerScenarios.Lingering,
+    ];
 
     /// <summary>The scenario of this name, or none.</summary>
     public static IReadOnlyList<Scenario> Named(string name) => [.. List.Where(scenario => scenario.Name == name)];

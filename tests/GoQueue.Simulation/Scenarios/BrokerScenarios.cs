@@ -1,4 +1,5 @@
 using GoQueue.Simulation.Clients.Groups;
+using GoQueue.Simulation.Clients.Transactions;
 using GoQueue.Simulation.Faults;
 using GoQueue.Simulation.Running;
 using GoQueue.Simulation.World;
@@ -45,15 +46,25 @@ internal static class BrokerScenarios
     public static readonly Scenario Transactions = new(
         "transactions",
         "three whole brokers, producers write to several partitions at once",
-        (seed, options, built) => Run("transactions", 3, seed, options with { Steps = 2 * options.Steps }, built, hasTransactions: true));
+        (seed, options, built) => Run("transactions", 3, seed, options with { Steps = 2 * options.Steps }, built, transactions: TransactionLoad.Few));
 
-    private static RunReport Run(string name, int nodes, ulong seed, RunOptions options, Action<SimulationLoop> built, Func<FaultMix, FaultMix>? change = null, GroupLoad groups = GroupLoad.None, bool hasDelays = false, bool hasTransactions = false)
+    public static readonly Scenario Lingering = new(
+        "lingering",
+        "three whole brokers with busy CPUs, many small transactions share flushes",
+        (seed, options, built) =>
+            Run("lingering", 3, seed, options with { Steps = 2 * options.Steps }, built, transactions: TransactionLoad.Many));
+
+    private static RunReport Run(string name, int nodes, ulong seed, RunOptions options, Action<SimulationLoop> built, Func<FaultMix, FaultMix>? change = null, GroupLoad groups = GroupLoad.None, bool hasDelays = false, TransactionLoad transactions = TransactionLoad.None)
     {
         SimulationLoop loop = new(seed);
         built(loop);
         loop.LogLevel = options.IsWatched ? LogLevel.Debug : LogLevel.Warning;
-        ClusterRun run = new(loop, nodes, options, change ?? (mix => mix), groups, hasDelays, hasTransactions);
+        ClusterRun run = new(loop, nodes, options, change ?? (mix => mix), groups, hasDelays, transactions);
         string summary = run.Run(options);
-        return new RunReport(name, seed, loop.Trace.Digest, loop.Steps, new TimeSpan(loop.Now), summary) { SettledUnderFaults = run.SettledUnderFaults };
+        return new RunReport(name, seed, loop.Trace.Digest, loop.Steps, new TimeSpan(loop.Now), summary)
+        {
+            SettledUnderFaults = run.SettledUnderFaults,
+            Lingered = run.Lingered,
+        };
     }
 }

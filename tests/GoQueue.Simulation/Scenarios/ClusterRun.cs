@@ -44,6 +44,7 @@ internal sealed class ClusterRun
     private readonly FaultMix mix;
     private readonly Nemesis nemesis;
     private readonly ClockSlips? clockSlips;
+    private readonly BusyMachines? busyMachines;
     private readonly List<SimulatedClient> clients = [];
     private readonly ReplicaChecker checker;
     private readonly MetadataObserver observer;
@@ -55,8 +56,8 @@ internal sealed class ClusterRun
 
     /// <param name="change">What the scenario wants of the mix of faults.</param>
     /// <param name="hasDelays">Messages are published for later.</param>
-    /// <param name="hasTransactions">Some producers write within transactions.</param>
-    public ClusterRun(SimulationLoop loop, int nodes, RunOptions options, Func<FaultMix, FaultMix> change, GroupLoad groups, bool hasDelays, bool hasTransactions)
+    /// <param name="transactions">How many producers write within transactions.</param>
+    public ClusterRun(SimulationLoop loop, int nodes, RunOptions options, Func<FaultMix, FaultMix> change, GroupLoad groups, bool hasDelays, TransactionLoad transactions)
     {
         this.loop = loop;
         this.groups = groups;
@@ -73,8 +74,9 @@ internal sealed class ClusterRun
             hosts.Add(new SimulatedHost(loop, network, i, new NodeId($"n{i}"), launch => new ClusterBroker(launch, cluster!)) { Neighbours = hosts });
         }
 
-        hasCleaning &= !options.IsJudgedByHistoryAlone && !hasTransactions; // the newest value of a key may be an aborted one; and whether retention might take a record is known from inside only
+        hasCleaning &= !options.IsJudgedByHistoryAlone && transactions == TransactionLoad.None; // the newest value of a key may be an aborted one; and whether retention might take a record is known from inside only
         clockSlips = hasDelays ? new ClockSlips(loop, hosts) : null;
+        busyMachines = transactions == TransactionLoad.Many ? new BusyMachines(loop.Seed) : null;
         cluster = Shape(options);
         checker = new ReplicaChecker(loop, hosts);
         world = new ClientWorld(loop, hosts)
@@ -132,7 +134,7 @@ internal sealed class ClusterRun
             clients.Add(new RecurringClient(world, clients.Count));
         }
 
-        for (int i = hasTransactions ? 2 : 0; i > 0; i--)
+        for (int i = (int)transactions; i > 0; i--)
         {
             clients.Add(i == 1 ? new KeptTransactionClient(world, clients.Count) : new TransactionClient(world, clients.Count));
         }
@@ -150,6 +152,9 @@ internal sealed class ClusterRun
 
     /// <summary>Messages that consumer groups acknowledged before the faults ended; null without groups.</summary>
     public int? SettledUnderFaults { get; private set; }
+
+    /// <inheritdoc cref="RunReport.Lingered"/>
+    public int? Lingered => busyMachines?.Lingered;
 
     /// <summary>Runs the whole of it; what it did, in a few words.</summary>
     public string Run(RunOptions options)
@@ -293,6 +298,7 @@ internal sealed class ClusterRun
         {
             Fault = Enum.TryParse(options.Bug, ignoreCase: true, out PlantedFault knownLie) ? knownLie : PlantedFault.None,
             MetadataFault = Enum.TryParse(options.Bug, ignoreCase: true, out MetadataFault metadataFault) ? metadataFault : MetadataFault.None,
+            IsMachineBusy = () => busyMachines?.IsBusy() ?? false,
             Genesis = new Genesis("simulated", [.. members.Take(Genesis.MaxVoters)], [.. members.Skip(Genesis.MaxVoters)]),
             Raft = new RaftOptions { SnapshotEveryEntries = 5 + shape.Below(200), Faults = raftBug },
             Controller = new ControllerOptions { PreferredLeaderInterval = shape.Below(4) == 0 ? TimeSpan.FromMilliseconds(400) : TimeSpan.FromMinutes(1) },
