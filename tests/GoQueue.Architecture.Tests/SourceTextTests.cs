@@ -6,7 +6,7 @@ namespace GoQueue.Architecture.Tests;
 /// <summary>Rules over the text of what is tracked.</summary>
 public sealed class SourceTextTests
 {
-    private static readonly string[] BinaryEndings = [".bin", ".golden", ".png", ".ico", ".gz", ".snappy", ".woff2"];
+    private static readonly string[] BinaryEndings = [".bin", ".binpb", ".golden", ".png", ".ico", ".gz", ".snappy", ".woff2"];
 
     [Fact]
     public void Source_files_are_short_unless_listed_with_a_reason()
@@ -28,6 +28,15 @@ public sealed class SourceTextTests
     [Fact]
     public void No_build_output_is_tracked() => Check.None(Repository.Files.Where(file =>
         file.Split('/').SkipLast(1).Any(folder => folder is "bin" or "obj" or "node_modules" or "TestResults")));
+
+    [Fact]
+    public void The_files_are_listed_without_git_too()
+    {
+        HashSet<string> walked = [.. Repository.Walk()];
+
+        Check.None(Repository.CSharp("src").Append("Makefile").Append(".ci/run").Where(file => !walked.Contains(file)));
+        Check.None(walked.Where(static file => file.Split('/').Any(static folder => folder is "obj" or ".git" or "node_modules")));
+    }
 
     /// <summary>ADR 0015: faults are planted in the processes of tests only.</summary>
     [Fact]

@@ -93,7 +93,7 @@ internal sealed class AccessDoor(AccessGate gate, CallerAuthentication authentic
     /// <summary>From here on the gate notes what an administrative act is about.</summary>
     private void Note(HttpContext http)
     {
-        if (audit.IsOn && http.GetEndpoint() is { } endpoint && IsAct(http, endpoint))
+        if (audit.IsOn && http.GetEndpoint() is { } endpoint && IsAudited(http.Request.Method, endpoint))
         {
             AuditTrail trail = new();
             IReadOnlyList<NeedsAttribute> needs = endpoint.Metadata.GetOrderedMetadata<NeedsAttribute>();
@@ -109,8 +109,8 @@ internal sealed class AccessDoor(AccessGate gate, CallerAuthentication authentic
 
     private static bool IsFrequent(Endpoint? endpoint) => endpoint?.Metadata.GetMetadata<AuditedAttribute>()?.IsFrequent == true;
 
-    private static bool IsAct(HttpContext http, Endpoint endpoint) =>
-        !HttpMethods.IsGet(http.Request.Method) && !HttpMethods.IsHead(http.Request.Method)
+    internal static bool IsAudited(string method, Endpoint endpoint) =>
+        !HttpMethods.IsGet(method) && !HttpMethods.IsHead(method)
         && (endpoint.Metadata.GetMetadata<NeedsAdminAttribute>() is not null || endpoint.Metadata.GetMetadata<AuditedAttribute>() is not null
             || endpoint.Metadata.GetOrderedMetadata<NeedsAttribute>().Any(static need => (need.Action & (AccessActions.Create | AccessActions.Alter | AccessActions.Delete)) != 0));
 

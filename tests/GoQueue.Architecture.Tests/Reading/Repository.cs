@@ -1,5 +1,7 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using System.Reflection;
+using System.Text.RegularExpressions;
 
 namespace GoQueue.Architecture.Tests.Reading;
 
@@ -24,7 +26,27 @@ internal static class Repository
     public static string Metadata(string key) =>
         typeof(Repository).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(attribute => attribute.Key == key).Value!;
 
-    private static List<string> List()
+    /// <summary>The files that no pattern of the top-level <c>.gitignore</c> excludes.</summary>
+    public static IEnumerable<string> Walk()
+    {
+        Regex[] ignored = [.. Read(".gitignore").Split('\n', StringSplitOptions.RemoveEmptyEntries).Append(".git").Select(PatternOf)];
+        return Below(new DirectoryInfo(Root), "");
+
+        IEnumerable<string> Below(DirectoryInfo folder, string prefix) =>
+            from entry in folder.EnumerateFileSystemInfos()
+            let path = prefix + entry.Name + (entry is DirectoryInfo ? "/" : "")
+            where !Array.Exists(ignored, pattern => pattern.IsMatch("/" + path))
+            from file in entry is DirectoryInfo inner ? Below(inner, path) : [path]
+            select file;
+    }
+
+    private static Regex PatternOf(string line) =>
+        new($"{(line[0] == '/' ? '^' : '/')}{Regex.Escape(line).Replace(@"\*", "[^/]*", StringComparison.Ordinal)}/?$");
+
+    private static List<string> List() => [.. (ListWithGit() ?? Walk()).Where(Exists).Order(StringComparer.Ordinal)];
+
+    /// <summary>Null if git is not installed or the folder is not a clone that this user owns.</summary>
+    private static string[]? ListWithGit()
     {
         ProcessStartInfo start = new("git", ["ls-files", "-z", "--cached", "--others", "--exclude-standard"])
         {
@@ -38,10 +60,16 @@ internal static class Repository
             start.Environment.Remove(name);
         }
 
-        using Process git = Process.Start(start) ?? throw new InvalidOperationException("git did not start");
-        string output = git.StandardOutput.ReadToEnd();
-        git.WaitForExit();
-        Assert.True(git.ExitCode == 0, $"git ls-files answered {git.ExitCode}: these tests read the repository through git");
-        return [.. output.Split('\0', StringSplitOptions.RemoveEmptyEntries).Where(Exists).Order(StringComparer.Ordinal)];
+        try
+        {
+            using Process git = Process.Start(start)!;
+            string output = git.StandardOutput.ReadToEnd();
+            git.WaitForExit();
+            return git.ExitCode == 0 && output.Length > 0 ? output.Split('\0', StringSplitOptions.RemoveEmptyEntries) : null;
+        }
+        catch (Win32Exception)
+        {
+            return null;
+        }
     }
 }
