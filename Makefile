@@ -1,4 +1,4 @@
-# Two commands matter most: `make build` and `make test`. `make help` lists the rest.
+# Two commands matter most: `make run` and `make test`. `make help` lists the rest.
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
@@ -13,8 +13,13 @@ export DOTNET_NOLOGO := 1
 
 # What the executables are built from; a change of any of these makes `make build` do work.
 SOURCES := $(shell find src proto chaos -type f \( -name '*.cs' -o -name '*.csproj' -o -name '*.proto' -o -name '*.json' -o -name '*.yml' -o -name '*.yaml' -o -name '*.html' -o -name '*.js' -o -name '*.css' -o -name '*.txt' -o -name '*.resx' \) -not -path '*/obj/*' -not -path '*/bin/*') Directory.Build.props Directory.Packages.props global.json .editorconfig .ci/programs.proj $(shell find console -type f -not -path '*/node_modules/*' -not -path '*/dist*/*' -not -name '*.md')
-# Analyzers take most of the time of a build and belong to `make test`.
+# Analyzers take half of the time of a build. Only `make lint` runs them, in an output folder of its own, so that the other targets share one incremental build.
 ANALYZERS ?= false
+BUILD := dotnet build -c Release -p:RunAnalyzers=$(ANALYZERS)
+TEST := env DOTNET_TieredPGO=0 dotnet test -c Release --no-build --blame-hang-timeout 5m --blame-hang-dump-type none
+SIMULATE := dotnet tests/GoQueue.Simulation/bin/Release/net10.0/GoQueue.Simulation.dll
+# The release that `make nightly` upgrades from.
+PREVIOUS_RELEASE := 480ce61e
 
 ifdef SEED
 SIM_ARGS := $(SEED)
@@ -29,10 +34,10 @@ SHORT_LIVED := env DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=2000
 ENGINE ?=
 ENGINE_ARGS := $(if $(ENGINE),--set metadata.engine=$(ENGINE))
 
-.PHONY: help build console-tools run dev dev-cluster test judges cluster-test upgrade-test quorum chaos chaos-short chaos-soak chaos-attach chaos-bugs bench demo fuzz sim sim-soak package site fmt check-format hooks ci clean
+.PHONY: help build console-tools run dev dev-cluster solution quick test acceptance nightly contracts lint judges cluster-test upgrade-test quorum chaos chaos-short chaos-soak chaos-attach chaos-bugs bench demo fuzz sim sim-soak package site fmt check-format hooks ci clean
 
 help: ## list the targets
-	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  %-12s %s\n", $$1, $$2}'
+	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
 
 build: bin/.built ## Release builds of bin/goqueue-server, bin/goqueue and bin/goqueue-chaos
 
@@ -56,31 +61,52 @@ dev: build ## the same with the broker's logs, in detail
 dev-cluster: build ## three brokers as one cluster on this machine
 	@exec bin/goqueue dev --nodes 3 --data data
 
-test: ## restore, build, every test, then the independent judges and some faults on real clusters
-	@.ci/quiet "restore" dotnet restore $(SLN)
-	@.ci/quiet "build (warnings are errors)" dotnet build $(SLN) -c Release --no-restore
-	@tests/judges/run --prepare & trap wait EXIT; $(MAKE) --no-print-directory build ANALYZERS=true # now, while the compiler is warm
-	@DOTNET_TieredPGO=0 .ci/quiet "tests" dotnet test $(SLN) -c Release --no-build --blame-hang-timeout 5m --blame-hang-dump-type none
-	@GOQUEUE_TEST_HTTPCLIENT=1 DOTNET_TieredPGO=0 .ci/quiet "client tests by HttpClient" dotnet test tests/GoQueue.Client.Tests -c Release --no-build --blame-hang-timeout 5m --blame-hang-dump-type none
-	@dotnet tests/GoQueue.Simulation/bin/Release/net10.0/GoQueue.Simulation.dll --count 25
+solution:
+	@.ci/quiet "build the solution" $(BUILD) $(SLN)
+
+quick: solution ## the fast tests, the contracts and one seed of each simulator scenario
+	@.ci/quiet "fast tests" $(TEST) .ci/quick.slnf --filter 'Speed!=Slow'
+	@$(SIMULATE) --count 1
+
+test: solution ## all unit and integration tests and the simulator; needs only the .NET SDK
+	@.ci/quiet "tests" $(TEST) $(SLN) --filter 'Speed!=SeedSearch'
+	@$(SIMULATE) --count 10
+
+acceptance: solution ## stock tools against real brokers, faults on real clusters, and the seed searches for planted bugs
+	@tests/judges/run --prepare & trap wait EXIT; $(MAKE) --no-print-directory build
+	@$(SIMULATE) --count 40
+	@.ci/quiet "seed searches for planted bugs" $(TEST) tests/GoQueue.Simulation.Tests --filter 'Speed=SeedSearch'
+	@GOQUEUE_TEST_HTTPCLIENT=1 .ci/quiet "client tests over HttpClient" $(TEST) tests/GoQueue.Client.Tests
+	@PUBLISHED_GOQUEUE="$(CURDIR)/bin/goqueue" .ci/quiet "command tests with bin/goqueue" $(TEST) tests/GoQueue.Cli.Tests --filter FullyQualifiedName~.Commands.
 	@$(SHORT_LIVED) tests/judges/run
 	@$(SHORT_LIVED) dotnet chaos/GoQueue.ClusterTest/bin/Release/net10.0/GoQueue.ClusterTest.dll --bin bin --short true
 	@.ci/quiet "goqueue verify on loopback" bin/goqueue verify --plain --faults kill-one --seconds 5 --rate 60 --seed 5 --out .chaos/test-$$$$
 	@.ci/quiet "goqueue verify over Kafka, builtin quorum" bin/goqueue verify --interface kafka --set metadata.engine=builtin --plain --faults kill-one --seconds 5 --rate 60 --seed 5 --out .chaos/test-kafka-$$$$
 
-judges: build ## the independent judges only; `make judges JUDGES="rest metrics"` picks some
+nightly: chaos-bugs solution ## the long checks: planted bugs, a rolling upgrade, tests with stalled threads, installation (hours, as root)
+	@$(MAKE) --no-print-directory upgrade-test FROM=$(PREVIOUS_RELEASE)
+	@for suite in Broker Client Server; do .ci/quiet "$$suite tests with stalled threads" tests/stalls/run $(TEST) tests/GoQueue.$$suite.Tests; done
+	@tests/judges/run $(patsubst tests/judges/%/by-name,%,$(wildcard tests/judges/*/by-name))
+
+contracts: solution ## record the public contracts in tests/contracts again, after an intended change
+	@for suite in Architecture Server; do GOQUEUE_RECORD_CONTRACTS=1 .ci/quiet "record contracts ($$suite)" $(TEST) tests/GoQueue.$$suite.Tests --filter Kind=Contract; done
+
+lint: check-format ## the format check and all analyzers, with warnings as errors
+	@.ci/quiet "analyzers (warnings are errors)" dotnet build $(SLN) -c Release --artifacts-path .lint -p:WithConsole=false
+
+judges: build ## some acceptance tests by name: `make judges JUDGES="rest metrics"`
 	@tests/judges/run $(JUDGES)
 
 cluster-test: build ## faults on clusters of real processes, about 15 minutes; `make cluster-test CLUSTER="--only kill-all"` picks some
-	@.ci/quiet "build cluster test" dotnet build chaos/GoQueue.ClusterTest/GoQueue.ClusterTest.csproj -c Release
+	@.ci/quiet "build cluster test" $(BUILD) chaos/GoQueue.ClusterTest/GoQueue.ClusterTest.csproj
 	@dotnet chaos/GoQueue.ClusterTest/bin/Release/net10.0/GoQueue.ClusterTest.dll --bin bin $(CLUSTER)
 
 upgrade-test: build ## a cluster of an older release becomes one of this, node by node and in use, a few minutes: `make upgrade-test FROM=COMMIT`
 	@tests/upgrade/run $(or $(FROM),$(error say which release to begin with: make upgrade-test FROM=COMMIT))
 
 quorum: build ## prove three times that an engine of the metadata quorum holds (two hours, as root): `make quorum ENGINE=dotnext`
-	@.ci/quiet "build cluster test" dotnet build chaos/GoQueue.ClusterTest/GoQueue.ClusterTest.csproj -c Release
-	@.ci/quiet "build tests of the quorum" dotnet build tests/GoQueue.Consensus.Tests/GoQueue.Consensus.Tests.csproj -c Release
+	@.ci/quiet "build cluster test" $(BUILD) chaos/GoQueue.ClusterTest/GoQueue.ClusterTest.csproj
+	@.ci/quiet "build tests of the quorum" $(BUILD) tests/GoQueue.Consensus.Tests/GoQueue.Consensus.Tests.csproj
 	@tests/quorum/run $(or $(ENGINE),dotnext)
 
 chaos: build ## every fault alone and 20 random pairs, three minutes each, with a judged history (hours; as root); `make chaos CHAOS="--faults kill-all --seed 7" ENGINE=builtin` picks
@@ -96,7 +122,7 @@ chaos-attach: build ## goqueue verify on clusters that it did not start, broken 
 	@tests/attach/run
 
 chaos-bugs: build ## brokers with a bug planted in them; each must be found
-	@.ci/quiet "build faulty server" dotnet build tests/GoQueue.FaultyServer/GoQueue.FaultyServer.csproj -c Release
+	@.ci/quiet "build faulty server" $(BUILD) tests/GoQueue.FaultyServer/GoQueue.FaultyServer.csproj
 	@tests/faulty/run $(BUGS)
 
 package: ## archives for Linux, macOS and Windows and Debian packages that need no .NET, in dist/; `make package PLATFORMS=linux-x64` makes some
@@ -106,18 +132,18 @@ bench: build ## the figures of docs/benchmarks.md on this machine, with a raw fl
 	@tests/bench/run $(BENCH)
 
 demo: build ## the Debian package index through the broker and back, with a kill in the middle
-	@.ci/quiet "build demo" dotnet build tests/GoQueue.Demo/GoQueue.Demo.csproj -c Release
+	@.ci/quiet "build demo" $(BUILD) tests/GoQueue.Demo/GoQueue.Demo.csproj
 	@dotnet tests/GoQueue.Demo/bin/Release/net10.0/GoQueue.Demo.dll --bin bin $(DEMO)
 
 site: build ## the documents as static pages with a search, in dist/site: for any address, or to open from there
 	@docs/site/build dist/site
 
 fuzz: ## throw random and mutated bytes at every reader of a format (FUZZ_SECONDS=60 each)
-	@dotnet run --project tests/GoQueue.Fuzz -c Release -- run all --seconds $(FUZZ_SECONDS)
+	@dotnet run --project tests/GoQueue.Fuzz -c Release -p:RunAnalyzers=$(ANALYZERS) -- run all --seconds $(FUZZ_SECONDS)
 
 sim: ## simulate clusters from fresh seeds (SIM_SECONDS=60), or replay one: `make sim SEED=raft-4711`
-	@.ci/quiet "build simulation" dotnet build tests/GoQueue.Simulation/GoQueue.Simulation.csproj -c Release
-	@dotnet tests/GoQueue.Simulation/bin/Release/net10.0/GoQueue.Simulation.dll $(SIM_ARGS)
+	@.ci/quiet "build simulation" $(BUILD) tests/GoQueue.Simulation/GoQueue.Simulation.csproj
+	@$(SIMULATE) $(SIM_ARGS)
 
 sim-soak: ## simulate clusters from fresh seeds until stopped
 	@$(MAKE) --no-print-directory sim SIM_SECONDS=31536000
@@ -131,8 +157,9 @@ check-format: ## fail when the code is not formatted
 hooks: ## check format and architecture before every commit in this clone
 	@install -m 755 .ci/pre-commit "$$(git rev-parse --git-path hooks)/pre-commit" && echo "pre-commit hook installed"
 
-ci: check-format test ## exactly what CI runs
+ci: ## exactly what CI runs: lint, test, acceptance
+	@.ci/run
 
 clean: ## remove build output and scratch data (never ./data)
-	@rm -rf bin dist console/dist .judges .bench .demo .chaos .upgrade TestResults BenchmarkDotNet.Artifacts
+	@rm -rf bin dist console/dist .judges .lint .bench .demo .chaos .upgrade TestResults BenchmarkDotNet.Artifacts
 	@find src tests chaos console -type d \( -name bin -o -name obj -o -name node_modules -o -name TestResults \) -prune -exec rm -rf {} +

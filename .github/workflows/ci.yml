@@ -8,7 +8,7 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-latest
-    timeout-minutes: 45
+    timeout-minutes: 55
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-dotnet@v4
@@ -17,6 +17,6 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: 22
-      - run: sudo apt-get update -qq && sudo apt-get install -qq -y curl jq python3-grpcio
-      - run: make check-format
-      - run: .ci/run
+      - uses: mamba-org/setup-micromamba@v2
+      # As root, because the acceptance tests install their tools and mount file systems.
+      - run: sudo --preserve-env=CI,DOTNET_ROOT env "PATH=$PATH" .ci/run

@@ -13,6 +13,7 @@ using GoQueue.Testing;
 namespace GoQueue.Broker.Tests;
 
 /// <summary>ADR 0044: topics that were deleted and are brought back.</summary>
+[Trait("Speed", "Slow")]
 public sealed class DeletedTopicTests
 {
     /// <summary>Everything that a topic has is in its log, and the log stays as it is. Method: the node restarts, or crashes, between the deletion and the restoration.</summary>

@@ -8,6 +8,7 @@ using GoQueue.Testing;
 
 namespace GoQueue.Broker.Tests;
 
+[Trait("Speed", "Slow")]
 public sealed class MaintenanceTests
 {
     [Fact]

@@ -4,6 +4,7 @@ using GoQueue.Simulation.Scenarios;
 namespace GoQueue.Simulation.Tests;
 
 /// <summary>A checker that never failed a broken system proves nothing: each bug, switched on, is caught within a bounded number of seeds.</summary>
+[Trait("Speed", "SeedSearch")]
 public sealed class DeliberateBugTests
 {
     /// <summary>Scenario, the switch, and the seeds within which it must show.</summary>

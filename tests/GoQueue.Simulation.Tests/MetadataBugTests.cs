@@ -4,6 +4,7 @@ using GoQueue.Simulation.Scenarios;
 namespace GoQueue.Simulation.Tests;
 
 /// <summary>Each rule of the metadata (docs/anomalies.md, M1 to M7) has a bug that breaks it, and within a bounded number of seeds the check of that very rule says so.</summary>
+[Trait("Speed", "SeedSearch")]
 public sealed class MetadataBugTests
 {
     /// <summary>Scenario, the bug, the rule that it breaks, and the seeds within which it must show.</summary>

@@ -227,7 +227,7 @@ internal sealed class TrialRunner(Func<Trial, string, ITestBedMaker> makerOf, Wo
     {
         Id = trial.Name,
         Seed = trial.Seed,
-        ProductVersion = typeof(GoQueueClient).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "unknown",
+        ProductVersion = typeof(TrialRunner).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "unknown",
         Commit = Environment.GetEnvironmentVariable("GOQUEUE_COMMIT"),
         Started = DateTimeOffset.UtcNow,
         Configuration = new RunConfiguration

@@ -11,6 +11,7 @@ using GoQueue.Testing;
 namespace GoQueue.Broker.Tests.Delayed;
 
 /// <summary>Delayed messages of a replicated partition.</summary>
+[Trait("Speed", "Slow")]
 public sealed class DelayedFailoverTests
 {
     [Fact]

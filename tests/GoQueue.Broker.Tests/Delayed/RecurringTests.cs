@@ -10,6 +10,7 @@ using GoQueue.Testing;
 namespace GoQueue.Broker.Tests.Delayed;
 
 /// <summary>Recurring schedules on one broker, with the clock in the test's hand.</summary>
+[Trait("Speed", "Slow")]
 public sealed class RecurringTests
 {
     private static readonly ScheduleRule EveryMinute = new() { EveryMillis = 60_000 };

@@ -37,9 +37,22 @@ public sealed class RunningBroker : IAsyncLifetime
         Assert.True(outcome.Code == 0 && outcome.Error.EndsWith("stopped; the data is deleted\n", StringComparison.Ordinal), $"exit code {outcome.Code}: {outcome.Error}");
     }
 
-    internal Task<CommandOutcome> RunAsync(params string[] arguments) => GoQueueProcess.RunAsync(["--server", Grpc, .. arguments]);
+    internal Task<CommandOutcome> RunAsync(params string[] arguments) => RunWithInputAsync([], arguments);
 
-    internal Task<CommandOutcome> RunWithInputAsync(byte[] input, params string[] arguments) => GoQueueProcess.RunWithInputAsync(input, ["--server", Grpc, .. arguments]);
+    /// <summary>
+    /// Starts a process only for the published program. A program that is not precompiled spends about a second in the JIT compiler
+    /// for each command, so its commands run in the test process.
+    /// </summary>
+    internal async Task<CommandOutcome> RunWithInputAsync(byte[] input, params string[] arguments)
+    {
+        if (GoQueueProcess.Published is not null)
+        {
+            return await GoQueueProcess.RunWithInputAsync(input, ["--server", Grpc, .. arguments]);
+        }
+
+        using InProcess here = new();
+        return await Task.Run(() => here.RunWithInputAsync(input, ["--server", Grpc, .. arguments]));
+    }
 
     internal GoQueueProcess Start(params string[] arguments) => GoQueueProcess.Start(["--server", Grpc, .. arguments]);
 

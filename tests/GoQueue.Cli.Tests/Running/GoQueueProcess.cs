@@ -20,7 +20,10 @@ internal sealed class GoQueueProcess : IDisposable
         reading = Task.WhenAll(CopyAsync(process.StandardOutput.BaseStream, output), CopyAsync(process.StandardError.BaseStream, error));
     }
 
-    public static string ExecutablePath => Path.Combine(AppContext.BaseDirectory, "goqueue");
+    /// <summary>The published goqueue, which <c>make acceptance</c> tests; null in <c>make test</c>.</summary>
+    public static string? Published { get; } = Environment.GetEnvironmentVariable("PUBLISHED_GOQUEUE");
+
+    public static string ExecutablePath => Published ?? Path.Combine(AppContext.BaseDirectory, "goqueue");
 
     public Stream Input => process.StandardInput.BaseStream;
 
@@ -41,7 +44,7 @@ internal sealed class GoQueueProcess : IDisposable
 
     public void Signal(string name)
     {
-        using Process kill = Process.Start("kill", ["-" + name, process.Id.ToString()]);
+        using Process kill = Process.Start("sh", ["-c", $"kill -{name} {process.Id}"]);
         kill.WaitForExit();
     }
 

@@ -14,23 +14,26 @@ internal sealed class InProcess : IDisposable
 
     public string ContextPath => Path.Combine(folder.Path, "config.yaml");
 
-    public async Task<CommandOutcome> RunAsync(params string[] arguments)
+    public Task<CommandOutcome> RunAsync(params string[] arguments) => RunWithInputAsync([], arguments);
+
+    public async Task<CommandOutcome> RunWithInputAsync(byte[] bytes, params string[] arguments)
     {
+        using MemoryStream input = new(bytes);
         using MemoryStream output = new();
         using StringWriter error = new();
-        CliEnvironment environment = Environment(output, error);
+        CliEnvironment environment = Environment(input, output, error);
         using Interruption interruption = new();
         int code = await CommandLine.RunAsync(arguments, environment, interruption);
         return new CommandOutcome(code, output.ToArray(), error.ToString());
     }
 
-    public CommandTree Tree() => new(Environment(Stream.Null, TextWriter.Null), new Interruption());
+    public CommandTree Tree() => new(Environment(Stream.Null, Stream.Null, TextWriter.Null), new Interruption());
 
     public void Dispose() => folder.Dispose();
 
-    private CliEnvironment Environment(Stream output, TextWriter error) => new()
+    private CliEnvironment Environment(Stream input, Stream output, TextWriter error) => new()
     {
-        Streams = new CommandStreams { Input = Stream.Null, Output = output, Error = error, InputIsTerminal = false, OutputIsTerminal = false, ErrorIsTerminal = false },
+        Streams = new CommandStreams { Input = input, Output = output, Error = error, InputIsTerminal = false, OutputIsTerminal = false, ErrorIsTerminal = false },
         Variable = name => name is "GOQUEUE_CLI_CONFIG" ? ContextPath : Variables.GetValueOrDefault(name),
         Time = TimeProvider.System,
         BaseDirectory = folder.Path,

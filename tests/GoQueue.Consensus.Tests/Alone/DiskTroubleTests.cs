@@ -6,6 +6,7 @@ using static GoQueue.Consensus.Tests.Contract.MetadataCommands;
 
 namespace GoQueue.Consensus.Tests.Alone;
 
+[Trait("Speed", "Slow")]
 public sealed class DiskTroubleTests
 {
     [Fact]

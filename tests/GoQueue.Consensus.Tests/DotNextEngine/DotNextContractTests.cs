@@ -17,6 +17,7 @@ public sealed class DotNextContractTests : MetadataLogContract
 }
 
 /// <summary>On three, with a snapshot every few entries, so that late members get one.</summary>
+[Trait("Speed", "Slow")]
 public sealed class DotNextWithSnapshotsContractTests : MetadataLogContract
 {
     protected override Task<IMetadataLogHarness> CreateHarnessAsync() =>
@@ -24,6 +25,7 @@ public sealed class DotNextWithSnapshotsContractTests : MetadataLogContract
 }
 
 /// <summary>On five.</summary>
+[Trait("Speed", "Slow")]
 public sealed class DotNextOnFiveContractTests : MetadataLogContract
 {
     protected override Task<IMetadataLogHarness> CreateHarnessAsync() => ClusterHarness.CreateAsync(new RaftOptions(), seed: 14, voters: 5, DotNextQuorum.Open);

@@ -5,6 +5,7 @@ using GoQueue.History.Generation;
 
 namespace GoQueue.History.Tests.Generation;
 
+[Trait("Speed", "Slow")]
 public sealed class ModelHistoryTests
 {
     /// <summary>Goal: no false alarm. Method: histories of a broker that does everything right, of many shapes, are valid, and nothing is even counted.</summary>

@@ -8,6 +8,7 @@ using Xunit.Abstractions;
 namespace GoQueue.History.Tests.Mutation;
 
 /// <summary>The checker against histories with one thing wrong: a checker that has never failed a broken history proves nothing.</summary>
+[Trait("Speed", "Slow")]
 public sealed class MutationScoreTests(ITestOutputHelper output)
 {
     private const int Histories = 12;

@@ -6,6 +6,7 @@ using static GoQueue.Metadata.Tests.Cluster.TestCluster;
 namespace GoQueue.Metadata.Tests.Cluster;
 
 /// <summary>The rules together: random runs of the model, and random commands against what always holds.</summary>
+[Trait("Speed", "Slow")]
 public sealed class ReplicationModelTests
 {
     /// <summary>docs/adr/0009: with flush before acknowledging, kills of any number of brokers in any order lose nothing, and end with a leader.</summary>

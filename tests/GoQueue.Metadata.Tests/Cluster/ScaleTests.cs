@@ -7,6 +7,7 @@ using static GoQueue.Metadata.Tests.Cluster.TestCluster;
 namespace GoQueue.Metadata.Tests.Cluster;
 
 /// <summary>Ten thousand partitions: what a command costs is counted in bytes allocated and in commands, which no busy machine changes.</summary>
+[Trait("Speed", "Slow")]
 public sealed class ScaleTests
 {
     private const int Partitions = 10_000;

@@ -3,6 +3,7 @@ using Xunit.Sdk;
 
 namespace GoQueue.Replication.Tests.Randomised;
 
+[Trait("Speed", "Slow")]
 public sealed class ReplicationModelTests
 {
     private const int Steps = 1500;

@@ -7,6 +7,7 @@ using GoQueue.Server.Tests.Fixtures;
 namespace GoQueue.Server.Tests.Hosting;
 
 /// <summary>Callers that do not keep to the protocol, over plain sockets.</summary>
+[Trait("Speed", "Slow")]
 public sealed class ConnectionTests
 {
     /// <summary>A byte now and then is no more than silence.</summary>

@@ -8,6 +8,7 @@ using GoQueue.Testing;
 namespace GoQueue.Server.Tests.Processes;
 
 /// <summary>Three real processes on loopback are one cluster: they form it by themselves, agree on what is decided, and survive the loss of the one that leads.</summary>
+[Trait("Speed", "Slow")]
 public sealed class ClusterProcessTests : IDisposable
 {
     private static readonly string[] Nodes = ["n1", "n2", "n3"];

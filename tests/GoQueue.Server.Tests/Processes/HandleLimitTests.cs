@@ -9,6 +9,7 @@ using GoQueue.Testing;
 namespace GoQueue.Server.Tests.Processes;
 
 /// <summary>A process that may open few files keeps some for itself, whatever callers and partitions want.</summary>
+[Trait("Speed", "Slow")]
 public sealed class HandleLimitTests : IDisposable
 {
     private const int Limit = 500;

@@ -89,7 +89,7 @@ internal sealed class ServerProcessHandle : IDisposable
 
     public void Signal(string name)
     {
-        using Process kill = Process.Start("kill", [$"-{name}", Process.Id.ToString()]);
+        using Process kill = Process.Start("sh", ["-c", $"kill -{name} {Process.Id}"]);
         kill.WaitForExit();
     }
 

@@ -8,6 +8,7 @@ using GoQueue.Testing;
 
 namespace GoQueue.Server.Tests.Processes;
 
+[Trait("Speed", "Slow")]
 public sealed class ServerProcessTests : IDisposable
 {
     private readonly TempFolder folder = new();

@@ -1,0 +1,26 @@
+name: nightly
+on:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  # `make nightly` runs chaos-bugs, upgrade-test, the main test suites with stalled threads, and the installation tests.
+  nightly:
+    runs-on: ubuntu-latest
+    timeout-minutes: 300
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # upgrade-test builds the previous release from the history
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+      - run: docker build -f deploy/Dockerfile -t goqueue .
+      - run: sudo git config --system --add safe.directory '*'
+      # As root, because the faults use network namespaces.
+      - run: sudo --preserve-env=CI,DOTNET_ROOT env "PATH=$PATH" make nightly
