@@ -25,7 +25,7 @@ internal static class SafeToStopCommand
                 ("goqueue cluster safe-to-stop n2 --wait 2m", "before each node of a rolling restart")),
             session => session.WithClusterAsync(async admin =>
             {
-                string id = session.Get(node) ?? (await admin.GetClusterAsync(session.Cancel)).Node;
+                string id = session.Find(node) ?? (await admin.GetClusterAsync(session.Cancel)).Node;
                 return await RunAsync(session, admin, id, session.Get(wait) ?? TimeSpan.Zero);
             }));
     }
