@@ -14,6 +14,8 @@ x-node: &node
 x-settings: &settings
   GOQUEUE_PEERS: n1=n1:7000,n2=n2:7000,n3=n3:7000
   GOQUEUE_SHUTDOWN_TIMEOUT: 30s
+  # Without authentication, a node rejects host names that it does not know. Add any other name under which clients reach the nodes.
+  GOQUEUE_HTTP_ALLOWED_HOSTS: n1,n2,n3,host.docker.internal
 
 # No node waits for another to be healthy: none is before all are there.
 services:

@@ -3,6 +3,7 @@ using GoQueue.Core;
 using GoQueue.Metadata.Planning;
 using GoQueue.Metadata.Policy;
 using GoQueue.Metadata.Quorum;
+using GoQueue.Server.Formation;
 using GoQueue.Server.Health;
 using GoQueue.Server.Hosting;
 using GoQueue.Server.Plans;
@@ -14,7 +15,8 @@ namespace GoQueue.Server.Administration;
 /// Administration of the cluster in the messages of the protocol. gRPC and REST both call these methods, so there is one meaning and one shape of each
 /// operation; this class only translates between them and the broker's port.
 /// </summary>
-internal sealed partial class ClusterAdmin(BrokerPorts broker, ActPlans plans, NodeShortages shortages, TroubleTimes times, NodeSurvey survey)
+internal sealed partial class ClusterAdmin(
+    BrokerPorts broker, ActPlans plans, NodeShortages shortages, TroubleTimes times, NodeSurvey survey, PeerPortGuard peerPort)
 {
     public Result<V1.GetClusterResponse> GetCluster(V1.GetClusterRequest request)
     {
@@ -60,6 +62,7 @@ internal sealed partial class ClusterAdmin(BrokerPorts broker, ActPlans plans, N
         await times.FillAsync(cluster, health, response, cancellationToken);
         response.Problems.AddRange(shortages.Problems());
         response.Healthy &= response.Problems.Count == 0;
+        response.Problems.AddRange(peerPort.Warnings()); // not part of Healthy: a rolling upgrade waits for that flag
         return response;
     }
 

@@ -1,4 +1,5 @@
 using System.Net;
+using GoQueue.Server.Peers.Authentication;
 
 namespace GoQueue.Server.Configuration;
 
@@ -37,14 +38,19 @@ internal static class ConfigurationLoader
         }
 
         TlsOptions? tls = null;
+        ClusterSecretFile? secrets = null;
         if (problems.Count == 0)
         {
             CheckTogether(values, problems);
             ClusterChecks.Check(values, problems);
             tls = TlsLoading.Load(values, problems);
+            secrets = NetworkAccessCatalog.LoadSecrets(values, problems);
         }
 
-        return new ConfigurationOutcome(line, values, problems.Count == 0 && tls is not null ? ServerOptions.Bind(values, tls) : null, problems, warnings);
+        ServerOptions? options = problems.Count == 0 && tls is not null
+            ? ServerOptions.Bind(values, tls) with { ClusterSecrets = secrets }
+            : null;
+        return new ConfigurationOutcome(line, values, options, problems, warnings);
     }
 
     private static void Check(GivenValue value, EffectiveConfiguration values, List<string> problems)

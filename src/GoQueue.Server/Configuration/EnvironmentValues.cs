@@ -32,7 +32,9 @@ internal static partial class EnvironmentValues
     }
 
     /// <summary>Variables of the <c>goqueue</c> tool, which may have started this process.</summary>
-    private static bool IsOfTheCommandLine(string name) => name is "GOQUEUE_SERVER" or "GOQUEUE_SERVER_EXE" || name.StartsWith("GOQUEUE_CLI_", StringComparison.Ordinal);
+    private static bool IsOfTheCommandLine(string name) =>
+        name is "GOQUEUE_SERVER" or "GOQUEUE_SERVER_EXE" or "GOQUEUE_KEY_FILE" or "GOQUEUE_API_KEY"
+        || name.StartsWith("GOQUEUE_CLI_", StringComparison.Ordinal);
 
     /// <summary>
     /// Kubernetes tells every container of the services beside it. A service called <c>goqueue-http</c> is <c>GOQUEUE_HTTP_PORT=tcp://10.96.0.7:8080</c>, under the

@@ -283,6 +283,7 @@ internal static class OptionCatalog
         Data, NodeId, Bind, HttpPort, GrpcPort, KafkaPort, MetricsPort, PeerPort, Peers, SeedDns, SeedDnsServer, ExpectedNodes, ClusterId, Rack, InsecurePublic, LogFormat, LogLevel, ShutdownTimeout,
         Engine,
         HttpMaxConnections, HttpMaxPerAddress, HttpHeaderTimeout, HttpIdleTimeout, HttpWriteTimeout, HttpMaxHeaders, HttpMaxBody, HttpBodyMemory, HttpMaxBatch, HttpMaxPolls,
+        NetworkAccessCatalog.AllowedHosts,
         GrpcMaxMessage, GrpcMaxMetadata, GrpcMessageTimeout, GrpcWriteTimeout, GrpcInFlightBytes, GrpcInFlightBatches, GrpcMaxCalls, GrpcMaxSubscriptions, GrpcCallWindow,
         GrpcConnectionWindow, TopicsDefaultPartitions, TopicsDefaultRetention, TopicsDefaultRetentionBytes, TopicsDeletedRetention, StoragePendingBytes, StoragePendingBatches, StorageGroupBytes, StorageTailCache,
         StorageCommitterThreads, StorageReaderThreads, ProducersIdle, MaintenanceInterval, MaintenanceCompactionRate, MaintenanceScrubRate, MaintenanceScrubInterval,
@@ -294,6 +295,7 @@ internal static class OptionCatalog
         AdvertisePeer, AdvertiseHttp, AdvertiseGrpc, AdvertiseKafka,
         .. ConsoleCatalog.All,
         .. TlsCatalog.All,
+        NetworkAccessCatalog.SecretFile,
         .. AccessCatalog.All,
     ];
 

@@ -9,6 +9,8 @@ using GoQueue.Broker.Groups;
 using GoQueue.Metadata.Quorum;
 using GoQueue.Server.Access;
 using GoQueue.Server.Grpc;
+using GoQueue.Server.Hosting;
+using GoQueue.Server.Peers.Authentication;
 
 namespace GoQueue.Server.Configuration;
 
@@ -47,6 +49,12 @@ internal sealed record ServerOptions
 
     public required TlsOptions Tls { get; init; }
 
+    /// <summary>Null if <c>peer-auth.secret-file</c> is not set.</summary>
+    public ClusterSecretFile? ClusterSecrets { get; init; }
+
+    /// <summary>The names and patterns of <c>http.allowed-hosts</c>.</summary>
+    public IReadOnlyList<string> AllowedHosts { get; init; } = [];
+
     /// <param name="tls">Loaded from the files that the values name.</param>
     public static ServerOptions Bind(EffectiveConfiguration values, TlsOptions tls)
     {
@@ -64,6 +72,7 @@ internal sealed record ServerOptions
     {
         Given = values,
         Tls = tls,
+        AllowedHosts = HostNames.TryParse(values.Get(NetworkAccessCatalog.AllowedHosts), out string[] hosts) ? hosts : [],
         Access = AccessCatalog.Bind(values),
         Console = ConsoleCatalog.Bind(values),
         DataDirectory = values.Get(OptionCatalog.Data),

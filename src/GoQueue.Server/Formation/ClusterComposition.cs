@@ -14,6 +14,7 @@ using GoQueue.Server.Configuration;
 using GoQueue.Server.DataDirectory;
 using GoQueue.Server.Hosting;
 using GoQueue.Server.Peers;
+using GoQueue.Server.Peers.Authentication;
 using GoQueue.Storage.Directories;
 using Endpoint = GoQueue.Metadata.Brokers.Endpoint;
 
@@ -43,7 +44,11 @@ internal sealed class ClusterComposition(DataDirectoryClaim claim, ServerOptions
         bool wasFormed = record?.IsDecided == true;
         string? formedAlone = record is null ? await Task.Run(FindClusterId, cancellationToken) : null;
         PeerMetrics metrics = new(services.GetRequiredService<IMeterFactory>());
-        PeerTransport transport = new(TransportOptions(record?.IsDecided == true ? record.Genesis.ClusterId : formedAlone ?? options.Cluster.ClusterId), time, logging) { Metrics = metrics };
+        PeerPortGuard guard = services.GetRequiredService<PeerPortGuard>();
+        PeerGate gate = guard.Open(claim.Directory, record, isNew: !wasFormed && formedAlone is null);
+        StartLoop(guard.ReloadAsync, closing);
+        string? clusterId = record?.IsDecided == true ? record.Genesis.ClusterId : formedAlone ?? options.Cluster.ClusterId;
+        PeerTransport transport = new(TransportOptions(clusterId, gate), time, logging) { Metrics = metrics };
         closing.Push(transport.DisposeAsync);
         await transport.StartAsync(cancellationToken);
 
@@ -59,6 +64,7 @@ internal sealed class ClusterComposition(DataDirectoryClaim claim, ServerOptions
         // Reading the metadata blocks on the disk, and the listeners answer meanwhile.
         RaftMetadataLog metadata = await Task.Run(() => OpenMetadata(record.Genesis, transport), cancellationToken);
         closing.Push(metadata.DisposeAsync);
+        StartLoop(stopping => guard.WatchAsync(claim.Directory, transport, metadata, stopping), closing);
         ClusterJoining.Serve(transport, metadata, logging.CreateLogger("GoQueue.Formation"));
 
         Endpoint self = await SelfAsync(record.Genesis, formation, transport, moved, cancellationToken);
@@ -76,7 +82,7 @@ internal sealed class ClusterComposition(DataDirectoryClaim claim, ServerOptions
         return new OpenedCluster(transport, metadata, self);
     }
 
-    private PeerTransportOptions TransportOptions(string? clusterId) => new()
+    private PeerTransportOptions TransportOptions(string? clusterId, PeerGate gate) => new()
     {
         Self = options.NodeId,
         Incarnation = claim.Identity.Incarnation,
@@ -85,6 +91,7 @@ internal sealed class ClusterComposition(DataDirectoryClaim claim, ServerOptions
         AdvertisedHost = NodeAddresses.Greeting(options)?.Host ?? string.Empty,
         AdvertisedPort = NodeAddresses.Greeting(options)?.Port ?? 0,
         Tls = options.Tls.Peer,
+        Gate = gate,
     };
 
     /// <param name="formedAlone">The id of the cluster of one that this directory was before there was formation; it stays one, and others join it.</param>

@@ -8,4 +8,10 @@ internal static partial class Log
 
     [LoggerMessage(1201, LogLevel.Debug, "Nobody answers at {Target}: {Problem}")]
     public static partial void NobodyThere(ILogger log, string target, string problem);
+
+    [LoggerMessage(1202, LogLevel.Warning, "Security warning: {Warning}")]
+    public static partial void PeerPortOpen(ILogger log, string warning);
+
+    [LoggerMessage(1203, LogLevel.Information, "The peer port now requires a credential for every connection")]
+    public static partial void PeerPortClosed(ILogger log);
 }

@@ -1,6 +1,7 @@
 using GoQueue.Broker.Requests;
 using GoQueue.Metadata.Quorum;
 using GoQueue.Server.Configuration;
+using GoQueue.Server.Formation;
 using GoQueue.Server.Hosting;
 using GoQueue.Server.Rest;
 using GoQueue.Server.Rest.Documentation;
@@ -18,8 +19,9 @@ internal static class HealthEndpoints
         BrokerPorts broker = endpoints.ServiceProvider.GetRequiredService<BrokerPorts>();
         NodeShortages shortages = endpoints.ServiceProvider.GetRequiredService<NodeShortages>();
         CertificateWatch certificates = endpoints.ServiceProvider.GetRequiredService<CertificateWatch>();
+        PeerPortGuard peerPort = endpoints.ServiceProvider.GetRequiredService<PeerPortGuard>();
         ServerOptions options = endpoints.ServiceProvider.GetRequiredService<ServerOptions>();
-        endpoints.MapGet("/health", context => AnswerAsync(context, StatusCodes.Status200OK, HealthOf(broker, shortages, certificates)))
+        endpoints.MapGet("/health", context => AnswerAsync(context, StatusCodes.Status200OK, HealthOf(broker, shortages, certificates, peerPort)))
             .Documented("Liveness", "200 as long as the process answers at all, with what this node is short of and what it knows of its cluster.", "Health", new Returns(200, typeof(HealthAnswer))).AllowAnonymous();
         endpoints.MapGet("/ready", context => ReadyAsync(context, node, readiness, shortages))
             .Documented("Readiness", "200 while the node takes requests; 503 while it recovers, joins its cluster and catches up after the start, while it is fenced or out of memory, and from when it was told to stop.", "Health",
@@ -41,10 +43,10 @@ internal static class HealthEndpoints
         return AnswerAsync(context, StatusCodes.Status503ServiceUnavailable, new HealthAnswer { Status = status, Reasons = reasons });
     }
 
-    private static HealthAnswer HealthOf(BrokerPorts broker, NodeShortages shortages, CertificateWatch certificates)
+    private static HealthAnswer HealthOf(BrokerPorts broker, NodeShortages shortages, CertificateWatch certificates, PeerPortGuard peerPort)
     {
         IReadOnlyList<string> problems = shortages.Problems();
-        string[] warnings = [.. certificates.Warnings()];
+        string[] warnings = [.. peerPort.Warnings(), .. certificates.Warnings()];
         return new HealthAnswer
         {
             Status = "ok",

@@ -22,6 +22,7 @@ internal static class Pipelines
     public static void Map(WebApplication app)
     {
         app.Use(static next => context => ClientDoor.PassAsync(context, next));
+        app.Use(app.Services.GetRequiredService<BrowserGuard>().InvokeAsync);
         app.MapWhen(static context => context.Features.CameBy(ListenerKind.Grpc), static branch => branch.UseGoQueueGrpc());
         app.MapWhen(static context => context.Features.CameBy(ListenerKind.Http), Http);
         MetricsEndpoint metrics = app.Services.GetRequiredService<MetricsEndpoint>();

@@ -45,6 +45,7 @@ internal static class ServerServices
         services.AddSingleton<NodeSettings>();
         services.AddSingleton(all => new OpenConnections(options.Http, all.GetRequiredService<TimeProvider>()));
         services.AddSingleton<BoundListeners>();
+        services.AddSingleton<PeerPortGuard>();
         services.AddSingleton<IHostResolver>(options.Cluster.SeedDnsServer is { } nameServer ? new NameServerResolver(nameServer) : new SystemResolver());
         services.AddSingleton<BrokerPorts>();
         services.AddSingleton<ITopicRequests>(static all => all.GetRequiredService<BrokerPorts>());
@@ -61,6 +62,7 @@ internal static class ServerServices
         services.AddSingleton<RateHistory>();
         services.AddHostedService(static all => all.GetRequiredService<RateHistory>());
         services.AddSingleton<HttpFrontDoor>();
+        services.AddSingleton<BrowserGuard>();
 
         services.AddSingleton<MessageLeasing>();
         services.AddSingleton<GroupMapping>();

@@ -40,7 +40,7 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
         this.time = time;
         log = logging.CreateLogger("GoQueue.Peers");
         clusterId = options.ClusterId;
-        handlers = new PeerHandlers(options.Self, log);
+        handlers = new PeerHandlers(options.Self, options.Gate, log);
         observers = new LinkObservers(log);
         dialer = new Dialer(options, Identify, time);
         listener = new PeerListener(options, Identify, handlers, inbound, OnInboundLink, time, logging);
@@ -49,6 +49,9 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
     public NodeId Self => options.Self;
 
     public byte? LevelOf(NodeId node) => node == Self ? FormatLevel.Newest : outbound.TryGetValue(node, out OutboundLink? link) ? link.Level : null;
+
+    /// <summary>Whether the node proved a cluster secret when this node last connected to it.</summary>
+    public bool HasAuthenticated(NodeId node) => outbound.TryGetValue(node, out OutboundLink? link) && link.HasAuthenticated;
 
     /// <summary>Null counts nothing.</summary>
     public PeerMetrics? Metrics
@@ -260,7 +263,7 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
             return;
         }
 
-        inbound.Tick(TicksOfSilence);
+        inbound.Tick(TicksOfSilence, options.Gate);
         foreach (OutboundLink link in outbound.Values)
         {
             link.Tick(TicksOfSilence);
@@ -268,5 +271,10 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
     }
 
     private PeerIdentity Identify() => new(
-        options.Self, options.Incarnation, clusterId, Features: FormatLevel.Newest, options.AdvertisedHost, options.AdvertisedPort == 0 ? listener.Endpoint.Port : options.AdvertisedPort);
+        options.Self,
+        options.Incarnation,
+        clusterId,
+        Features: FormatLevel.Newest | (options.Gate.Secrets is null ? 0 : PeerIdentity.SecretFeature),
+        options.AdvertisedHost,
+        options.AdvertisedPort == 0 ? listener.Endpoint.Port : options.AdvertisedPort);
 }

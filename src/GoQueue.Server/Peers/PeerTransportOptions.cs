@@ -1,5 +1,6 @@
 using System.Net;
 using GoQueue.Core;
+using GoQueue.Server.Peers.Authentication;
 
 namespace GoQueue.Server.Peers;
 
@@ -34,6 +35,9 @@ internal sealed record PeerTransportOptions
 
     /// <summary>Null for connections without TLS.</summary>
     public PeerTls? Tls { get; init; }
+
+    /// <summary>Which connections need the cluster secret.</summary>
+    public PeerGate Gate { get; init; } = PeerGate.Open;
 
     /// <summary>For a handshake, which may meet a busy machine.</summary>
     public TimeSpan HandshakeTimeout => SilenceTimeout * 2;

@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using GoQueue.Certificates;
+using GoQueue.Server.Hosting;
 
 namespace GoQueue.Server.Tls;
 
@@ -12,6 +13,10 @@ internal sealed class TlsCredentials(KeyPair pair, Authorities? authorities)
 
     /// <summary>Null when nobody is asked for a certificate.</summary>
     public Authorities? Authorities => authorities;
+
+    /// <summary>The DNS names that the certificate is issued for.</summary>
+    public HostNames Names { get; } =
+        new(pair.Certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().SelectMany(static names => names.EnumerateDnsNames()));
 
     public DateTimeOffset Expires { get; } = new(pair.Certificate.NotAfter);
 

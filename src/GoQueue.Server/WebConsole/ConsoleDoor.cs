@@ -1,4 +1,3 @@
-using System.Net;
 using GoQueue.Core;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Hosting;
@@ -14,8 +13,6 @@ internal sealed class ConsoleDoor(ServerOptions options)
 {
     private static readonly PathString Console = "/console";
     private static readonly PathString[] Interfaces = ["/v1", "/schemas", "/openapi", "/health"];
-
-    private readonly HashSet<string> hosts = new([.. options.Console.Hosts, "localhost", Environment.MachineName, options.Cluster.AdvertisedHttp?.Host ?? "localhost"], StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Before routing: what the page asks below its own address is meant for the interfaces beside it.</summary>
     public static void Enter(HttpContext context)
@@ -53,8 +50,6 @@ internal sealed class ConsoleDoor(ServerOptions options)
         (int status, Error refusal) = true switch
         {
             _ when mode == ConsoleMode.Off => (StatusCodes.Status404NotFound, new Error(ErrorCode.MalformedRequest, "the console of this node is switched off (console.mode)")),
-            _ when isOwnListener && !IsKnown(request.Host) =>
-                (StatusCodes.Status421MisdirectedRequest, new Error(ErrorCode.PermissionDenied, "this port does not answer for the host that the request names; if people reach it by that name, add it to console.hosts")),
             _ when !IsChange(context) => default,
             _ when mode != ConsoleMode.Write =>
                 (StatusCodes.Status403Forbidden, new Error(ErrorCode.PermissionDenied, "this console may only look (console.mode is read); use the command line, or have an administrator set console.mode to write")),
@@ -71,8 +66,6 @@ internal sealed class ConsoleDoor(ServerOptions options)
         await Problem.WriteAsync(context, refusal, status);
         return false;
     }
-
-    private bool IsKnown(HostString host) => IPAddress.TryParse(host.Host.Trim('[', ']'), out _) || hosts.Contains(host.Host);
 
     private static bool IsChange(HttpContext context) =>
         !HttpMethods.IsGet(context.Request.Method) && !HttpMethods.IsHead(context.Request.Method) && context.GetEndpoint()?.Metadata.GetMetadata<ChangesNothingAttribute>() is null;

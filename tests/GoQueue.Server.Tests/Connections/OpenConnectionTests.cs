@@ -50,7 +50,7 @@ public sealed class OpenConnectionTests
 
         await Eventually.TrueAsync(async () => (await ListAsync(node)).Count == 1, "the place is free again");
         using Socket another = await ConnectAsync(node);
-        await another.SendAsync(Encoding.ASCII.GetBytes("GET /health HTTP/1.1\r\nhost: x\r\n\r\n"));
+        await another.SendAsync(Encoding.ASCII.GetBytes("GET /health HTTP/1.1\r\nhost: localhost\r\n\r\n"));
         byte[] answer = new byte[12];
         await another.ReceiveAsync(answer);
         Assert.Equal("HTTP/1.1 200", Encoding.ASCII.GetString(answer));

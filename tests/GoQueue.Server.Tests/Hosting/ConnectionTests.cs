@@ -57,7 +57,7 @@ public sealed class ConnectionTests
         using Socket socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         await socket.ConnectAsync(node.Host.Addresses.Grpc);
         await SendAsync(socket, "GET / HT");
-        await SendAsync(socket, "TP/1.1\r\nhost: x\r\n\r\n");
+        await SendAsync(socket, "TP/1.1\r\nhost: localhost\r\n\r\n");
         Assert.StartsWith("HTTP/1.1 400", await ReadToEndAsync(socket), StringComparison.Ordinal);
     }
 
@@ -69,7 +69,7 @@ public sealed class ConnectionTests
         await Task.WhenAll(new[] { false, true }.Select(async drips =>
         {
             using Socket socket = await ConnectAsync(node);
-            await SendAsync(socket, "POST /v1/topics/half/publish HTTP/1.1\r\nhost: x\r\ncontent-type: application/json\r\ncontent-length: 1000000\r\n\r\n{\"value\":\"par");
+            await SendAsync(socket, "POST /v1/topics/half/publish HTTP/1.1\r\nhost: localhost\r\ncontent-type: application/json\r\ncontent-length: 1000000\r\n\r\n{\"value\":\"par");
             Assert.Contains(" 408 ", await (drips ? WhileDrippingAsync(socket) : ReadToEndAsync(socket)), StringComparison.Ordinal);
         }));
         Assert.Equal(0, (await node.ReadAsync("half")).GetProperty("highWatermark").GetInt64());
@@ -106,7 +106,7 @@ public sealed class ConnectionTests
         await node.CreateTopicAsync("few"); // the client's own connection
         using Socket first = await ConnectAsync(node);
         using Socket second = await ConnectAsync(node);
-        await SendAsync(second, "GET /health HTTP/1.1\r\nhost: x\r\n\r\n");
+        await SendAsync(second, "GET /health HTTP/1.1\r\nhost: localhost\r\n\r\n");
         byte[] some = new byte[12];
         await second.ReceiveAsync(some);
         Assert.Equal("HTTP/1.1 200", Encoding.ASCII.GetString(some));
@@ -118,17 +118,17 @@ public sealed class ConnectionTests
     }
 
     [Theory]
-    [InlineData("GET /health HTTP/1.1\r\nhost: x\r\nbig: {0}\r\n\r\n", 431)]
-    [InlineData("GET /{0} HTTP/1.1\r\nhost: x\r\n\r\n", 414)]
-    [InlineData("GET /v1/topics/a%00b HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n", 400)]
-    [InlineData("GET /v1/topics/%2e%2e%2f%2e%2e%2fetc HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n", 400)]
-    [InlineData("GET /v1/topics/..%5c..%5cetc HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n", 400)]
-    [InlineData("GET /v1/topics/%252e%252e HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n", 400)]
-    [InlineData("GET /v1/topics/../../etc/passwd HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n", 404)]
-    [InlineData("GET /v1/topics/%6Fne HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n", 200)]
-    [InlineData("POST /v1/topics HTTP/1.1\r\nhost: x\r\ncontent-type: application/json\r\ncontent-length: 2\r\ncontent-encoding: gzip\r\nconnection: close\r\n\r\n{}", 415)]
-    [InlineData("POST /v1/topics HTTP/1.1\r\nhost: x\r\ncontent-length: -1\r\n\r\n", 400)]
-    [InlineData("POST /v1/topics HTTP/1.1\r\nhost: x\r\ncontent-length: 5\r\ntransfer-encoding: chunked\r\nconnection: close\r\n\r\n0\r\n\r\n", 415)]
+    [InlineData("GET /health HTTP/1.1\r\nhost: localhost\r\nbig: {0}\r\n\r\n", 431)]
+    [InlineData("GET /{0} HTTP/1.1\r\nhost: localhost\r\n\r\n", 414)]
+    [InlineData("GET /v1/topics/a%00b HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n", 400)]
+    [InlineData("GET /v1/topics/%2e%2e%2f%2e%2e%2fetc HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n", 400)]
+    [InlineData("GET /v1/topics/..%5c..%5cetc HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n", 400)]
+    [InlineData("GET /v1/topics/%252e%252e HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n", 400)]
+    [InlineData("GET /v1/topics/../../etc/passwd HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n", 404)]
+    [InlineData("GET /v1/topics/%6Fne HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n", 200)]
+    [InlineData("POST /v1/topics HTTP/1.1\r\nhost: localhost\r\ncontent-type: application/json\r\ncontent-length: 2\r\ncontent-encoding: gzip\r\nconnection: close\r\n\r\n{}", 415)]
+    [InlineData("POST /v1/topics HTTP/1.1\r\nhost: localhost\r\ncontent-length: -1\r\n\r\n", 400)]
+    [InlineData("POST /v1/topics HTTP/1.1\r\nhost: localhost\r\ncontent-length: 5\r\ntransfer-encoding: chunked\r\nconnection: close\r\n\r\n0\r\n\r\n", 415)]
     [InlineData("GET / HTTP/9.9\r\n\r\n", 505)]
     [InlineData("\u0016\u0003\u0001 not http at all\r\n\r\n", 400)]
     public async Task Odd_requests_are_refused_and_the_server_stays_up(string request, int status)
@@ -155,7 +155,7 @@ public sealed class ConnectionTests
         await using TestNode node = await TestNode.StartAsync(["http.max-body-bytes=1MiB", "http.body-memory=1MiB"]);
         await node.CreateTopicAsync("tight");
         using Socket holder = await ConnectAsync(node);
-        await SendAsync(holder, "POST /v1/topics/tight/publish HTTP/1.1\r\nhost: x\r\ncontent-type: application/json\r\ncontent-length: 1048576\r\n\r\n{");
+        await SendAsync(holder, "POST /v1/topics/tight/publish HTTP/1.1\r\nhost: localhost\r\ncontent-type: application/json\r\ncontent-length: 1048576\r\n\r\n{");
         await GoQueue.Testing.Eventually.TrueAsync(() => node.BodyMemory.HeldBytes > 0, "the first body is held");
         (await node.SendAsync("POST", "/v1/topics/tight/publish", """{"value":1}""")).IsRefused(HttpStatusCode.TooManyRequests, "OVERLOADED");
         holder.Dispose();
@@ -183,7 +183,7 @@ public sealed class ConnectionTests
         using Socket deaf = new(SocketType.Stream, ProtocolType.Tcp) { ReceiveBufferSize = 4096 };
         await deaf.ConnectAsync(node.Host.Addresses.Http);
         Stopwatch watch = Stopwatch.StartNew();
-        await SendAsync(deaf, "GET /v1/topics/large/partitions/0/messages?offset=0&limit=100&maxBytes=16777216 HTTP/1.1\r\nhost: x\r\n\r\n");
+        await SendAsync(deaf, "GET /v1/topics/large/partitions/0/messages?offset=0&limit=100&maxBytes=16777216 HTTP/1.1\r\nhost: localhost\r\n\r\n");
         await GoQueue.Testing.Eventually.TrueAsync(() => noting!.Held > 0, "the answer is read for it");
         await GoQueue.Testing.Eventually.TrueAsync(
             async () =>

@@ -2,6 +2,7 @@ using System.Net;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Server.Peers;
+using GoQueue.Server.Peers.Authentication;
 
 namespace GoQueue.Server.Tests.Peers;
 
@@ -12,7 +13,9 @@ internal sealed class PeerNodes : IAsyncDisposable
 
     public RecordedLog Log { get; } = new();
 
-    public async Task<PeerTransport> StartAsync(string id, Guid? incarnation = null, string? cluster = null, PeerTls? tls = null, RecordedLog? log = null, TimeProvider? time = null, TimeSpan? silence = null)
+    public async Task<PeerTransport> StartAsync(
+        string id, Guid? incarnation = null, string? cluster = null, PeerTls? tls = null, RecordedLog? log = null, TimeProvider? time = null,
+        TimeSpan? silence = null, PeerGate? gate = null)
     {
         PeerTransport transport = new(
             new PeerTransportOptions
@@ -22,6 +25,7 @@ internal sealed class PeerNodes : IAsyncDisposable
                 Listen = new IPEndPoint(IPAddress.Loopback, 0),
                 ClusterId = cluster,
                 Tls = tls,
+                Gate = gate ?? PeerGate.Open,
                 SilenceTimeout = silence ?? TimeSpan.FromSeconds(1),
             },
             time ?? TimeProvider.System,

@@ -136,7 +136,7 @@ public sealed class ServerProcessTests : IDisposable
         using Socket stuck = new(SocketType.Stream, ProtocolType.Tcp);
         await stuck.ConnectAsync(IPAddress.Loopback, http.BaseAddress!.Port);
         await PostAsync(http, "/v1/topics", """{"name":"t"}""", HttpStatusCode.Created);
-        await stuck.SendAsync(Encoding.ASCII.GetBytes("POST /v1/topics/t/publish HTTP/1.1\r\nhost: x\r\nexpect: 100-continue\r\ncontent-type: application/json\r\ncontent-length: 100\r\n\r\n"));
+        await stuck.SendAsync(Encoding.ASCII.GetBytes("POST /v1/topics/t/publish HTTP/1.1\r\nhost: localhost\r\nexpect: 100-continue\r\ncontent-type: application/json\r\ncontent-length: 100\r\n\r\n"));
         await stuck.ReceiveAsync(new byte[9]); // it reads the body now, which never comes
         server.Signal("TERM");
         await Eventually.TrueAsync(() => server.Errors.Contains("Told to stop", StringComparison.Ordinal), "the first signal is taken");

@@ -182,7 +182,7 @@ public sealed class QueueTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         {
             await caller.ConnectAsync(node.Http.BaseAddress!.Host, node.Http.BaseAddress.Port);
             const string Body = """{"topic":"torn","max":12,"maxBytes":33554432}""";
-            await caller.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"POST /v1/groups/torn/poll HTTP/1.1\r\nhost: x\r\ncontent-type: application/json\r\ncontent-length: {Body.Length}\r\n\r\n{Body}"));
+            await caller.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"POST /v1/groups/torn/poll HTTP/1.1\r\nhost: localhost\r\ncontent-type: application/json\r\ncontent-length: {Body.Length}\r\n\r\n{Body}"));
             await caller.GetStream().ReadExactlyAsync(new byte[1000]);
             caller.Client.Close(0); // with most of the answer unread
         }

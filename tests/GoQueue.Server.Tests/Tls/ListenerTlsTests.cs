@@ -63,7 +63,7 @@ public sealed class ListenerTlsTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(Secured);
         foreach (IPEndPoint listener in new[] { node.Host.Addresses.Http, node.Host.Addresses.Metrics })
         {
-            string refusal = await SayAsync(listener, "GET /health HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n");
+            string refusal = await SayAsync(listener, "GET /health HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n");
             Assert.StartsWith("HTTP/1.1 400", refusal, StringComparison.Ordinal);
             Assert.Contains("write https://", refusal, StringComparison.Ordinal);
         }

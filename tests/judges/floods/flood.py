@@ -41,7 +41,7 @@ def field(name, value):
 
 def request(method):
     return b"".join(field(name, value) for name, value in (
-        (b":method", b"POST"), (b":scheme", b"http"), (b":authority", b"x"), (b":path", b"/goqueue.v1.GoQueue/" + method),
+        (b":method", b"POST"), (b":scheme", b"http"), (b":authority", b"localhost"), (b":path", b"/goqueue.v1.GoQueue/" + method),
         (b"content-type", b"application/grpc"), (b"te", b"trailers")))
 
 

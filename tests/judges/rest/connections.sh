@@ -9,13 +9,13 @@ def connect():
     return socket.create_connection((host, int(port)), timeout=10)
 held = [connect() for _ in range(2000)]
 half = connect()
-half.sendall(b"POST /v1/topics/held/publish HTTP/1.1\r\nhost: x\r\ncontent-type: application/json\r\ncontent-length: 500\r\n\r\n{\"val")
+half.sendall(b"POST /v1/topics/held/publish HTTP/1.1\r\nhost: localhost\r\ncontent-type: application/json\r\ncontent-length: 500\r\n\r\n{\"val")
 deaf = connect()
 deaf.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
 for _ in range(50):
     try:
         deaf.settimeout(1)
-        deaf.sendall(b"GET /v1/topics/held/partitions/0/messages?offset=0&limit=1000&maxBytes=1048576 HTTP/1.1\r\nhost: x\r\n\r\n")
+        deaf.sendall(b"GET /v1/topics/held/partitions/0/messages?offset=0&limit=1000&maxBytes=1048576 HTTP/1.1\r\nhost: localhost\r\n\r\n")
     except socket.timeout:
         break
 print("holding", len(held), flush=True)

@@ -1,6 +1,7 @@
 using System.Buffers;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
+using GoQueue.Server.Peers.Authentication;
 using GoQueue.Server.Peers.Protocol;
 
 namespace GoQueue.Server.Peers.Connections;
@@ -55,6 +56,9 @@ internal sealed partial class PeerConnection : IAsyncDisposable
 
     /// <summary>Both sides belonged to the same cluster, or both to none, when they met. Otherwise only formation may speak.</summary>
     public bool SharesCluster { get; }
+
+    /// <summary>The cluster secret that the other side proved in the handshake; null if it proved none.</summary>
+    public ClusterSecret? Secret { get; init; }
 
     public string Remote => wire.Remote;
 

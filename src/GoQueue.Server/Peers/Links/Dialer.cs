@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
+using GoQueue.Server.Peers.Authentication;
 using GoQueue.Server.Peers.Connections;
 using GoQueue.Server.Peers.Protocol;
 
@@ -22,7 +23,11 @@ internal enum DialResult
     Rejected,
 }
 
-internal sealed record DialOutcome(DialResult Result, PeerWire? Wire, PeerIdentity? Identity, RefusalReason Reason, string Detail);
+internal sealed record DialOutcome(DialResult Result, PeerWire? Wire, PeerIdentity? Identity, RefusalReason Reason, string Detail)
+{
+    /// <summary>The cluster secret that the other side proved; null if it proved none.</summary>
+    public ClusterSecret? Secret { get; init; }
+}
 
 /// <summary>Connects to other nodes and says hello.</summary>
 internal sealed class Dialer(PeerTransportOptions options, Func<PeerIdentity> self, TimeProvider time)
@@ -43,8 +48,12 @@ internal sealed class Dialer(PeerTransportOptions options, Func<PeerIdentity> se
             }
 
             PeerIdentity own = self();
-            await Handshake.SendAsync(wire, Greeting.Write(new Hello(Greeting.LowestVersion, Greeting.Version, purpose, channel, link, own, expected)));
-            DialOutcome outcome = Judge(await Handshake.ReadWelcomeAsync(wire, limited.Token), wire, own, expected);
+            byte[] hello = Greeting.Write(new Hello(Greeting.LowestVersion, Greeting.Version, purpose, channel, link, own, expected));
+            await Handshake.SendAsync(wire, hello);
+            (Heard<Welcome> welcome, ClusterSecret? proven) = options.Gate.Secrets is { } secrets
+                ? await SecretExchange.RespondAsync(wire, hello, secrets.Current, limited.Token)
+                : (await Handshake.ReadWelcomeAsync(wire, limited.Token), null);
+            DialOutcome outcome = Judge(welcome, proven, wire, own, expected);
             wire = outcome.Wire is null ? wire : null;
             return outcome;
         }
@@ -82,7 +91,7 @@ internal sealed class Dialer(PeerTransportOptions options, Func<PeerIdentity> se
         }
     }
 
-    private static DialOutcome Judge(Heard<Welcome> heard, PeerWire wire, PeerIdentity own, NodeId? expected)
+    private DialOutcome Judge(Heard<Welcome> heard, ClusterSecret? proven, PeerWire wire, PeerIdentity own, NodeId? expected)
     {
         if (heard.Greeting is not { } welcome)
         {
@@ -96,6 +105,12 @@ internal sealed class Dialer(PeerTransportOptions options, Func<PeerIdentity> se
             return new DialOutcome(DialResult.Rejected, null, null, welcome.Reason, welcome.Detail);
         }
 
+        if (!options.Gate.Allows(proven) && !Introductions.IsOwnProbe(own, peer, isProbe: expected is null))
+        {
+            string why = $"node {own.Node} requires a credential, and node {peer.Node} proved none; {Introductions.HowToAuthenticate}";
+            return new DialOutcome(DialResult.Rejected, null, null, RefusalReason.Unauthenticated, why);
+        }
+
         (RefusalReason Reason, string Detail) = Introductions.Judge(own, peer, isProbe: expected is null);
         if (Reason == RefusalReason.None && expected is { } name && name != peer.Node)
         {
@@ -103,7 +118,7 @@ internal sealed class Dialer(PeerTransportOptions options, Func<PeerIdentity> se
         }
 
         return Reason == RefusalReason.None
-            ? new DialOutcome(DialResult.Connected, wire, peer, RefusalReason.None, string.Empty)
+            ? new DialOutcome(DialResult.Connected, wire, peer, RefusalReason.None, string.Empty) { Secret = proven }
             : new DialOutcome(DialResult.Rejected, null, null, Reason, Detail);
     }
 
@@ -113,6 +128,12 @@ internal sealed class Dialer(PeerTransportOptions options, Func<PeerIdentity> se
 /// <summary>Whether two nodes that met may talk. Both sides decide by the same rules.</summary>
 internal static class Introductions
 {
+    public const string HowToAuthenticate = "give every node the same secret in peer-auth.secret-file, or configure peer-tls";
+
+    /// <summary>A single node without a credential still has to find its own address through seed-dns. A probe carries no requests.</summary>
+    public static bool IsOwnProbe(PeerIdentity own, PeerIdentity other, bool isProbe) =>
+        isProbe && own.Node == other.Node && own.Incarnation == other.Incarnation;
+
     /// <param name="isProbe">It only asks who is there; it may be the node itself that finds its own address.</param>
     public static (RefusalReason Reason, string Detail) Judge(PeerIdentity own, PeerIdentity other, bool isProbe)
     {

@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Server.Peers.Authentication;
 using GoQueue.Server.Peers.Connections;
 using GoQueue.Server.Peers.Protocol;
 
@@ -68,10 +69,17 @@ internal sealed class InboundLinks
         EndAll(rest);
     }
 
-    public void Tick(int ticksOfSilence)
+    /// <summary>Also closes the connections that <paramref name="access"/> no longer allows.</summary>
+    public void Tick(int ticksOfSilence, PeerGate access)
     {
         foreach (PeerConnection connection in All())
         {
+            if (!access.Allows(connection.Secret))
+            {
+                connection.End(ConnectionEnd.EndedHere);
+                continue;
+            }
+
             connection.Tick(ticksOfSilence);
         }
     }

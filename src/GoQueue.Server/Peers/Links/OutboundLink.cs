@@ -36,6 +36,7 @@ internal sealed class OutboundLink : IAsyncDisposable
     private PeerAddress proven;
     private CancellationTokenSource? pausing;
     private volatile bool nudged;
+    private volatile bool hasAuthenticated;
     private volatile int level = -1;
     private Guid incarnation;
     private Task loop = Task.CompletedTask;
@@ -61,6 +62,9 @@ internal sealed class OutboundLink : IAsyncDisposable
     /// <summary>What the node said when it was reached last; null before that.</summary>
     public byte? Level => level is >= 0 and int said ? (byte)said : null;
 
+    /// <summary>Whether the node proved a cluster secret in the most recent successful handshake.</summary>
+    public bool HasAuthenticated => hasAuthenticated;
+
     /// <summary>It was taken out of the list: nobody is told of it any more.</summary>
     public bool IsStopped => stopping.IsCancellationRequested;
 
@@ -72,6 +76,12 @@ internal sealed class OutboundLink : IAsyncDisposable
     {
         foreach (PeerConnection connection in up ?? [])
         {
+            if (!options.Gate.Allows(connection.Secret))
+            {
+                connection.End(ConnectionEnd.EndedHere); // the next handshake uses the secrets that are current
+                continue;
+            }
+
             connection.Tick(ticksOfSilence);
         }
     }
@@ -234,7 +244,9 @@ internal sealed class OutboundLink : IAsyncDisposable
                 return (null, outcome.Result == DialResult.Refused ? PeerLinkState.Refused : PeerLinkState.Silent);
             }
 
-            made.Add(new PeerConnection(wire, channel, peer, sharesCluster: false, ReplyReceiver.Instance, log)); // only replies come back on it
+            // Only replies come back on this connection.
+            made.Add(new PeerConnection(wire, channel, peer, sharesCluster: false, ReplyReceiver.Instance, log) { Secret = outcome.Secret });
+            hasAuthenticated = outcome.Secret is not null;
             incarnation = peer.Incarnation;
             level = (byte)peer.Features;
         }

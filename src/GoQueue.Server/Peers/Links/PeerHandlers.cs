@@ -1,13 +1,14 @@
 using System.Collections.Concurrent;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
+using GoQueue.Server.Peers.Authentication;
 using GoQueue.Server.Peers.Connections;
 using GoQueue.Server.Peers.Protocol;
 
 namespace GoQueue.Server.Peers.Links;
 
 /// <summary>Who receives which kind on this node, and the receiving end of connections that others made: messages and requests.</summary>
-internal sealed class PeerHandlers(NodeId self, ILogger log) : IFrameReceiver
+internal sealed class PeerHandlers(NodeId self, PeerGate gate, ILogger log) : IFrameReceiver
 {
     private readonly ConcurrentDictionary<PeerMessageKind, Action<PeerMessage>> messages = new();
     private readonly ConcurrentDictionary<PeerMessageKind, Func<PeerMessage, CancellationToken, ValueTask<Result<PeerReply>>>> calls = new();
@@ -65,6 +66,10 @@ internal sealed class PeerHandlers(NodeId self, ILogger log) : IFrameReceiver
         if (!MaySpeak(connection, header.Kind))
         {
             refusal = new Error(ErrorCode.Unreachable, $"node {self} and node {connection.Peer.Node} were of no common cluster when they met");
+        }
+        else if (header.Kind == PeerMessageKind.FormationGenesis && !gate.IsAuthenticated(connection.Secret))
+        {
+            refusal = new Error(ErrorCode.Unauthenticated, $"joining this cluster requires a credential; {Introductions.HowToAuthenticate}");
         }
         else if (!calls.TryGetValue(header.Kind, out handler))
         {

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Authentication;
 using GoQueue.Server.Hosting;
+using GoQueue.Server.Peers.Authentication;
 using GoQueue.Server.Peers.Connections;
 using GoQueue.Server.Peers.Protocol;
 using Microsoft.AspNetCore.Connections;
@@ -163,9 +164,20 @@ internal sealed class PeerListener(
             return (wire, null);
         }
 
-        PeerIdentity own = self();
+        // Authentication comes first: every other response reveals this node's id, incarnation or cluster.
         string caller = $"{hello.Sender.Node} at {wire.Remote}";
-        PeerConnection connection = new(wire, hello.Channel, hello.Sender, hello.Sender.ClusterId == own.ClusterId, handlers, log);
+        (ClusterSecret? proven, string? failure) = await AuthenticateAsync(wire, hello, heard.Bytes!, limited.Token);
+        if (failure is not null)
+        {
+            await RefuseAsync(wire, RefusalReason.Unauthenticated, failure, caller);
+            return (wire, null);
+        }
+
+        PeerIdentity own = self();
+        PeerConnection connection = new(wire, hello.Channel, hello.Sender, hello.Sender.ClusterId == own.ClusterId, handlers, log)
+        {
+            Secret = proven,
+        };
         (RefusalReason Reason, string Detail) refusal = Judge(hello, own);
         bool isLink = hello.Purpose == HelloPurpose.Link;
         if (refusal.Reason == RefusalReason.None && isLink)
@@ -201,6 +213,20 @@ internal sealed class PeerListener(
         }
 
         return (wire, isLink ? connection : null);
+    }
+
+    /// <summary>Returns the secret that the caller proved, if any, and the reason if the caller must be rejected.</summary>
+    private async Task<(ClusterSecret? Proven, string? Failure)> AuthenticateAsync(
+        PeerWire wire, Hello hello, byte[] helloBytes, CancellationToken cancellationToken)
+    {
+        if (hello.Sender.HasSecret && options.Gate.Secrets is { } secrets)
+        {
+            ClusterSecret? proven = await SecretExchange.ChallengeAsync(wire, helloBytes, secrets.Current, cancellationToken);
+            return (proven, proven is null ? $"the two nodes have no cluster secret in common; {Introductions.HowToAuthenticate}" : null);
+        }
+
+        bool isAllowed = options.Gate.Allows(null) || Introductions.IsOwnProbe(self(), hello.Sender, hello.Purpose == HelloPurpose.Probe);
+        return (null, isAllowed ? null : $"this peer port requires a credential; {Introductions.HowToAuthenticate}");
     }
 
     private (RefusalReason Reason, string Detail) Judge(Hello hello, PeerIdentity own)

@@ -27,6 +27,7 @@ internal enum RefusalReason : ushort
     SameNodeTwice = 5,
     Self = 6,
     Overloaded = 7,
+    Unauthenticated = 8,
 }
 
 /// <summary>The first thing on a connection, said by the side that made it.</summary>
@@ -96,6 +97,14 @@ internal static class Greeting
 
         return Frame(welcome.Version, (ushort)welcome.Reason, body.Bytes);
     }
+
+    public static byte[] Write(SecretStep step, ReadOnlySpan<byte> body) => Frame(0, (ushort)step, body);
+
+    /// <summary>The body of a message of the secret exchange; null if the bytes are anything but the expected step.</summary>
+    public static byte[]? ReadStep(ReadOnlySpan<byte> bytes, SecretStep expected) =>
+        IsIntact(bytes) && BinaryPrimitives.ReadUInt32BigEndian(bytes[FirstVersionAt..]) == (uint)expected
+            ? bytes[PrefixSize..].ToArray()
+            : null;
 
     /// <summary>Whether the first bytes can be the beginning of a greeting. At least four are looked at.</summary>
     public static bool HasMagic(ReadOnlySpan<byte> bytes) => BinaryPrimitives.ReadUInt32BigEndian(bytes) == Magic;

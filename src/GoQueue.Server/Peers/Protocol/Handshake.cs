@@ -7,6 +7,9 @@ namespace GoQueue.Server.Peers.Protocol;
 internal readonly record struct Heard<T>(T? Greeting, RefusalReason Reason, string Problem)
     where T : class
 {
+    /// <summary>A hello as it was received, including fields that this program does not know. The secret exchange signs it.</summary>
+    public byte[]? Bytes { get; init; }
+
     public static Heard<T> Not(RefusalReason reason, string problem) => new(null, reason, problem);
 }
 
@@ -34,13 +37,21 @@ internal static class Handshake
                 $"it speaks {Versions(lowest, highest)} of the peer protocol, this node {Versions(Greeting.LowestVersion, Greeting.Version)}; upgrade the older of the two");
         }
 
-        return isRead ? new Heard<Hello>(hello, RefusalReason.None, string.Empty) : Heard<Hello>.Not(RefusalReason.Malformed, "its greeting is damaged");
+        return isRead
+            ? new Heard<Hello>(hello, RefusalReason.None, string.Empty) { Bytes = bytes }
+            : Heard<Hello>.Not(RefusalReason.Malformed, "its greeting is damaged");
     }
 
     /// <summary>For the side that connected.</summary>
     public static async Task<Heard<Welcome>> ReadWelcomeAsync(PeerWire wire, CancellationToken cancellationToken)
     {
         (byte[]? bytes, string problem) = await ReadAsync(wire, cancellationToken);
+        return ParseWelcome(bytes, problem);
+    }
+
+    /// <summary>Takes the result of <see cref="ReadAsync"/>.</summary>
+    public static Heard<Welcome> ParseWelcome(byte[]? bytes, string problem)
+    {
         if (bytes is null)
         {
             return Heard<Welcome>.Not(problem.Length == 0 ? RefusalReason.None : RefusalReason.Malformed, problem);
@@ -59,7 +70,7 @@ internal static class Handshake
     }
 
     /// <summary>A whole greeting; or null with what came instead, in words, which are empty when nothing came.</summary>
-    private static async Task<(byte[]? Bytes, string Problem)> ReadAsync(PeerWire wire, CancellationToken cancellationToken)
+    public static async Task<(byte[]? Bytes, string Problem)> ReadAsync(PeerWire wire, CancellationToken cancellationToken)
     {
         byte[] bytes = new byte[Greeting.PrefixSize];
         int have = 0;
