@@ -1,5 +1,8 @@
+{{/* A Service name must start with a letter and cannot contain a dot. A release name has neither restriction. */}}
 {{- define "goqueue.name" -}}
-{{- ternary .Release.Name (printf "%s-%s" .Release.Name .Chart.Name) (contains .Chart.Name .Release.Name) | trunc 40 | trimSuffix "-" }}
+{{- $name := ternary .Release.Name (printf "%s-%s" .Release.Name .Chart.Name) (contains .Chart.Name .Release.Name) }}
+{{- if regexMatch "^[0-9]" $name }}{{ $name = printf "%s-%s" .Chart.Name .Release.Name }}{{ end }}
+{{- $name | replace "." "-" | trunc 40 | trimAll "-" }}
 {{- end }}
 
 {{/* What pods are found by. It can never change: no version in it. */}}
@@ -19,26 +22,4 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | quote }}
 {{- with .Values.image }}
 {{- if .digest }}{{ .repository }}@{{ .digest }}{{ else }}{{ .repository }}:{{ .tag | default $.Chart.AppVersion }}{{ end }}
 {{- end }}
-{{- end }}
-
-{{/* The configuration file: what the chart knows, overridden by the values' config. */}}
-{{- define "goqueue.config" -}}
-{{- $nodes := printf "%s-nodes" (include "goqueue.name" .) }}
-{{- $config := dict
-  "bind" "0.0.0.0"
-  "insecure-public" true
-  "seed-dns" (printf "%s.%s.svc:7000" $nodes .Release.Namespace)
-  "expected-nodes" (int .Values.replicas)
-  "log-format" "json"
-  "shutdown-timeout" "30s"
-}}
-{{- with .Values.rack }}{{ $_ := set $config "rack" . }}{{ end }}
-{{- if .Values.peerTls.secretName }}
-{{- $_ := set $config "peer-tls" (dict "certificate" "/etc/goqueue/peer-tls/tls.crt" "key" "/etc/goqueue/peer-tls/tls.key" "ca" "/etc/goqueue/peer-tls/ca.crt") }}
-{{- end }}
-{{- if .Values.tls.secretName }}
-{{- $_ := set $config "tls" (dict "certificate" "/etc/goqueue/tls/tls.crt" "key" "/etc/goqueue/tls/tls.key") }}
-{{- $_ := set $config "metrics-tls" (dict "certificate" "none") }}
-{{- end }}
-{{- toYaml (mustMergeOverwrite $config (deepCopy .Values.config)) }}
 {{- end }}

@@ -1,4 +1,5 @@
 {{- if .Values.metrics.serviceMonitor }}
+{{- $server := include "goqueue.server" . | fromYaml }}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
@@ -13,7 +14,26 @@ spec:
       {{- include "goqueue.selector" . | nindent 6 }}
       app.kubernetes.io/component: "nodes"
   endpoints:
-    - { port: metrics, interval: 15s }
+    - port: metrics
+      interval: 15s
+      {{- with .Values.metrics.keySecretName }}
+      authorization:
+        credentials: { name: {{ . | quote }}, key: key }
+      {{- end }}
+      {{- if $server.tls.metrics }}
+      scheme: https
+      tlsConfig:
+        serverName: {{ include "goqueue.name" . }}.{{ .Release.Namespace }}.svc
+        {{- with .Values.tls.secretName }}
+        ca:
+          secret: { name: {{ . | quote }}, key: ca.crt }
+        {{- end }}
+        {{- with $server.clientSecret }}
+        cert:
+          secret: { name: {{ . | quote }}, key: tls.crt }
+        keySecret: { name: {{ . | quote }}, key: tls.key }
+        {{- end }}
+      {{- end }}
 {{- end }}
 {{- if .Values.metrics.rules }}
 ---

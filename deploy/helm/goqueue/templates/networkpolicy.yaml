@@ -1,4 +1,6 @@
 {{- if .Values.access.networkPolicy }}
+{{- $server := include "goqueue.server" . | fromYaml }}
+{{- $kafka := ternary ", { port: kafka }" "" (hasKey $server.ports "kafka") }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -9,11 +11,14 @@ spec:
     matchLabels: {{- include "goqueue.selector" . | nindent 6 }}
   policyTypes: ["Ingress"]
   ingress:
-    - ports: [{ port: http }, { port: grpc }]
+    - ports: [{ port: http }, { port: grpc }{{ $kafka }}]
       from: {{- .Values.access.from | default (list (dict "podSelector" dict)) | toYaml | nindent 8 }}
-    - ports: [{ port: http }, { port: grpc }, { port: peer }]
+    - ports: [{ port: http }, { port: grpc }, { port: peer }{{ $kafka }}]
       from:
         - podSelector:
             matchLabels: {{- include "goqueue.selector" . | nindent 14 }}
     - ports: [{ port: metrics }] # figures only, for a Prometheus that lives elsewhere
+    {{- if (.Values.external).domain }}
+    - ports: [{ port: grpc }{{ $kafka }}] # a load balancer may hide the client's address; external.sourceRanges filters there
+    {{- end }}
 {{- end }}

@@ -1,3 +1,4 @@
+{{- $server := include "goqueue.server" . | fromYaml -}}
 # For clients: any ready node.
 apiVersion: v1
 kind: Service
@@ -8,7 +9,10 @@ spec:
   selector: {{- include "goqueue.selector" . | nindent 4 }}
   ports:
     - { name: http, port: 8080, targetPort: http }
-    - { name: grpc, port: 9000, targetPort: grpc, appProtocol: kubernetes.io/h2c }
+    - { name: grpc, port: 9000, targetPort: grpc{{ if not $server.tls.grpc }}, appProtocol: kubernetes.io/h2c{{ end }} }
+    {{- with $server.ports.kafka }}
+    - { name: kafka, port: {{ . }}, targetPort: kafka }
+    {{- end }}
 ---
 # Gives each node a name, from before it is ready: nodes find each other by it, and clients the leader of a partition.
 apiVersion: v1
@@ -23,7 +27,6 @@ spec:
   publishNotReadyAddresses: true
   selector: {{- include "goqueue.selector" . | nindent 4 }}
   ports:
-    - { name: http, port: 8080, targetPort: http }
-    - { name: grpc, port: 9000, targetPort: grpc }
-    - { name: metrics, port: 9090, targetPort: metrics }
-    - { name: peer, port: 7000, targetPort: peer }
+    {{- range $port, $number := $server.ports }}
+    - { name: {{ $port }}, port: {{ $number }}, targetPort: {{ $port }} }
+    {{- end }}

@@ -1,5 +1,6 @@
 {{- $name := include "goqueue.name" . }}
-{{- $scheme := ternary ", scheme: HTTPS" "" (ne .Values.tls.secretName "") }}
+{{- $server := include "goqueue.server" . | fromYaml }}
+{{- $scheme := ternary ", scheme: HTTPS" "" $server.tls.http }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -22,7 +23,8 @@ spec:
         {{- include "goqueue.labels" . | nindent 8 }}
       annotations:
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
-        checksum/config: {{ include "goqueue.config" . | sha256sum | quote }}
+        # expected-nodes matters only when the cluster forms. It is left out so that changing `replicas` restarts no pod.
+        checksum/config: {{ omit (include "goqueue.config" . | fromYaml) "expected-nodes" | toYaml | sha256sum | quote }}
     spec:
       enableServiceLinks: false # else a service called goqueue-http sets GOQUEUE_HTTP_PORT
       automountServiceAccountToken: false
@@ -59,20 +61,11 @@ spec:
           image: {{ include "goqueue.image" . | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args: ["--config", "/etc/goqueue/goqueue.yaml", "--set", "advertise.peer=$(GOQUEUE_NODE_ID).{{ $name }}-nodes.{{ .Release.Namespace }}.svc"]
-          env:
-            - name: GOQUEUE_NODE_ID
-              valueFrom: { fieldRef: { fieldPath: metadata.name } }
-            {{- if .Values.tls.secretName }}
-            # For goqueue in this container: the certificate is for the name of the pod.
-            - { name: GOQUEUE_SERVER, value: "https://$(GOQUEUE_NODE_ID).{{ $name }}-nodes.{{ .Release.Namespace }}.svc:9000" }
-            - { name: GOQUEUE_CLI_TLS_CA, value: /etc/goqueue/tls/ca.crt }
-            {{- end }}
-            {{- with .Values.env }}{{ toYaml . | nindent 12 }}{{ end }}
+          env: {{- include "goqueue.env" . | nindent 12 }}
           ports:
-            - { name: http, containerPort: 8080 }
-            - { name: grpc, containerPort: 9000 }
-            - { name: metrics, containerPort: 9090 }
-            - { name: peer, containerPort: 7000 }
+            {{- range $port, $number := $server.ports }}
+            - { name: {{ $port }}, containerPort: {{ $number }} }
+            {{- end }}
           # Both look at this node only: one that is down must not take the others out of service.
           startupProbe:
             httpGet: { path: /health, port: http{{ $scheme }} }
@@ -107,6 +100,12 @@ spec:
             {{- if .Values.peerTls.secretName }}
             - { name: peer-tls, mountPath: /etc/goqueue/peer-tls }
             {{- end }}
+            {{- if $server.clientSecret }}
+            - { name: client-tls, mountPath: /etc/goqueue/client-tls }
+            {{- end }}
+            {{- if $server.peerSecret }}
+            - { name: peer-auth, mountPath: /etc/goqueue/peer-auth }
+            {{- end }}
       volumes:
         - name: config
           configMap: { name: {{ $name }} }
@@ -116,6 +115,14 @@ spec:
         {{- end }}
         {{- with .Values.peerTls.secretName }}
         - name: peer-tls
+          secret: { secretName: {{ . | quote }}, defaultMode: 0440 }
+        {{- end }}
+        {{- with $server.clientSecret }}
+        - name: client-tls
+          secret: { secretName: {{ . | quote }}, defaultMode: 0440 }
+        {{- end }}
+        {{- with $server.peerSecret }}
+        - name: peer-auth
           secret: { secretName: {{ . | quote }}, defaultMode: 0440 }
         {{- end }}
   # Can never change, so nothing that a later version of the chart would write differently stands here.

@@ -1,0 +1,31 @@
+{{- if (.Values.external).domain }}
+{{- $server := include "goqueue.server" . | fromYaml }}
+{{- if not $server.auth }}{{ fail "external.domain exposes the nodes outside the cluster, so it needs config.auth.enabled=true" }}{{ end }}
+{{- range $index := until (int .Values.replicas) }}
+{{- $pod := printf "%s-%d" (include "goqueue.name" $) $index }}
+---
+# Kafka and gRPC clients connect to the leader of each partition, so every pod needs its own external address.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $pod }}-external
+  labels: {{- include "goqueue.labels" $ | nindent 4 }}
+  annotations:
+    {{- $hostname := dict "external-dns.alpha.kubernetes.io/hostname" (printf "%s.%s" $pod $.Values.external.domain) }}
+    {{- merge (deepCopy ($.Values.external.annotations | default dict)) $hostname | toYaml | nindent 4 }}
+spec:
+  type: LoadBalancer
+  publishNotReadyAddresses: true # a stopping node serves its partitions until it has handed them over
+  {{- with $.Values.external.sourceRanges }}
+  loadBalancerSourceRanges: {{- toYaml . | nindent 4 }}
+  {{- end }}
+  selector:
+    {{- include "goqueue.selector" $ | nindent 4 }}
+    statefulset.kubernetes.io/pod-name: {{ $pod }}
+  ports:
+    - { name: grpc, port: {{ $server.ports.grpc }}, targetPort: grpc }
+    {{- with $server.ports.kafka }}
+    - { name: kafka, port: {{ . }}, targetPort: kafka }
+    {{- end }}
+{{- end }}
+{{- end }}
