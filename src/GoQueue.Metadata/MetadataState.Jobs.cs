@@ -12,7 +12,9 @@ public sealed partial class MetadataState
         JobImage? oldest = null;
         if (command.Id == 0 && Image.Jobs.Count >= JobImage.MaxCount)
         {
-            oldest = Image.Jobs.Values.FirstOrDefault(static job => !job.IsActive);
+            oldest = Image.Jobs.GetValueOrDefault(command.Evicts) is { IsActive: false } chosen
+                ? chosen
+                : Image.Jobs.Values.FirstOrDefault(static job => !job.IsActive);
             if (oldest is null)
             {
                 return Refused(ErrorCode.PreconditionFailed, $"the cluster works on {JobImage.MaxCount} jobs and takes no more: end one of them");

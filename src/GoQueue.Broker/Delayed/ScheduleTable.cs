@@ -204,7 +204,8 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
             return batch;
         }
 
-        if (!(await schemas.PassAsync(partition.Topic, SharedBuffer.CopyOf(batch.Span))).TryGet(out SharedBuffer? passed, out Error refused))
+        Result<SharedBuffer> validated = await schemas.PassAsync(partition.Partition.Topic, partition.Topic, SharedBuffer.CopyOf(batch.Span));
+        if (!validated.TryGet(out SharedBuffer? passed, out Error refused))
         {
             return refused;
         }

@@ -35,7 +35,7 @@ internal sealed class PartitionRequests(PartitionTable partitions, BrokerEnviron
 
     private async ValueTask<PublishReceipt> PublishCheckedAsync(PartitionLoop loop, PublishRequest request)
     {
-        if ((await schemas.PassAsync(loop.Topic, request.Batch)).TryGet(out SharedBuffer? batch, out Error refused))
+        if ((await schemas.PassAsync(loop.Partition.Topic, loop.Topic, request.Batch)).TryGet(out SharedBuffer? batch, out Error refused))
         {
             return await PublishAsync(loop, request with { Batch = batch });
         }

@@ -87,6 +87,11 @@ internal sealed class LetterSorter(ITopicRequests topics, TopicImage letters, Re
             name = TenantName.PrefixOf(tenant) + name; // letters name it as their tenant does
         }
 
+        if (choice.To is null && TenantName.Of(name) != TenantName.Of(letters.Name))
+        {
+            return null; // a publisher can forge the source header, and an administrator's redrive may write to every tenant
+        }
+
         if (!targets.TryGetValue(name, out TopicImage? target) && targets.Count < MaxTargets)
         {
             target = mayGoTo(name) && topics.Describe(name).TryGet(out TopicImage? known, out _) ? known : null;

@@ -59,6 +59,11 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
             return error;
         }
 
+        if (seen.State is RedriveState.Planned or RedriveState.Failed && RedriveSlots.CheckCapacity(metadata.Image, seen) is { } full)
+        {
+            return full;
+        }
+
         if (seen.State == RedriveState.Planned)
         {
             Result<long> fits = await CountAsync(seen, cancellationToken);
@@ -147,7 +152,10 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
 
     private async ValueTask<Result<Redrive>> DecideAsync(Redrive redrive)
     {
-        AlterJobCommand command = new(redrive.Id, redrive.Version, redrive.State is RedriveState.Running or RedriveState.Paused, redrive.ToDocument());
+        AlterJobCommand command = new(redrive.Id, redrive.Version, redrive.State is RedriveState.Running or RedriveState.Paused, redrive.ToDocument())
+        {
+            Evicts = redrive.Id == 0 ? RedriveSlots.ChooseEviction(metadata.Image) : 0,
+        };
         Result<MetadataOutcome> decided = await metadata.DecideAsync(command, CancellationToken.None);
         return decided.IsOk ? Redrive.Of(((MetadataOutcome.JobAltered)decided.Value).Job)! : decided.Error;
     }

@@ -7,6 +7,7 @@ using GoQueue.Core.Records;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Schemas;
+using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 using GoQueue.Schemas;
 
@@ -32,13 +33,14 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
     /// <remarks>
     /// Completes at once, so that publishes keep their order. Only a batch without a producer, whose order nobody counts on, waits for news of a schema that is not known here; a producer is told to repeat it.
     /// </remarks>
-    public async ValueTask<Result<SharedBuffer>> PassAsync(TopicSettings topic, SharedBuffer batch)
+    public async ValueTask<Result<SharedBuffer>> PassAsync(TopicId topicId, TopicSettings topic, SharedBuffer batch)
     {
-        Result<SharedBuffer?> passed = Check(topic, batch.Span);
+        string tenant = TenantOf(topicId);
+        Result<SharedBuffer?> passed = Check(tenant, topic, batch.Span);
         if (!passed.IsOk && passed.Error.Code == ErrorCode.MetadataUnavailable && new RecordBatchHeader(batch.Span).ProducerId.IsNone)
         {
             await TaskWaiting.AllAsync(lookUps.Values);
-            passed = Check(topic, batch.Span);
+            passed = Check(tenant, topic, batch.Span);
         }
 
         if (!passed.TryGet(out SharedBuffer? marked, out Error refused))
@@ -57,7 +59,7 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
     }
 
     /// <summary>Null: the batch passes as it is.</summary>
-    private Result<SharedBuffer?> Check(TopicSettings topic, ReadOnlySpan<byte> batch)
+    private Result<SharedBuffer?> Check(string tenant, TopicSettings topic, ReadOnlySpan<byte> batch)
     {
         using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out Error? unsound);
         if (unsound is not null)
@@ -70,7 +72,7 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
         int index = 0;
         foreach (Record record in reader)
         {
-            Error why = record.ValueIsNull ? default : WhyNot(record, ref opened);
+            Error why = record.ValueIsNull ? default : WhyNot(record, tenant, ref opened);
             if (why.Code == ErrorCode.MetadataUnavailable)
             {
                 return why;
@@ -100,7 +102,7 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
         return RecordBatchNotes.Add(batch, notes, "goqueue-schema-mismatch"u8, topic.MaxMessageBytes);
     }
 
-    private Error WhyNot(in Record record, ref OpenedSchema opened)
+    private Error WhyNot(in Record record, string tenant, ref OpenedSchema opened)
     {
         ReadOnlySpan<byte> value = record.Value;
         bool isNamed = record.Headers.TryGetLast("schema-id"u8, out RecordHeaderView header);
@@ -124,7 +126,7 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
         SchemaDocument? document = id == opened.Id ? opened.Document : null;
         if (document is null)
         {
-            if (!Open(id).TryGet(out document, out Error unknown))
+            if (!Open(id, tenant).TryGet(out document, out Error unknown))
             {
                 return unknown;
             }
@@ -135,10 +137,20 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
         return document.WhyNot(value, isFramed: !isNamed) is { } check ? Mismatch($"{check.Path}: {check.Reason} (schema {id})") : default;
     }
 
-    private Result<SchemaDocument> Open(int id)
+    private string TenantOf(TopicId id)
     {
-        SchemaRegistry registry = metadata.Image.Schemas;
-        return registry.TryGetSchema(id, out SchemaImage? schema) ? documents.Open(registry, schema).TryGet(out SchemaDocument? document, out Error broken) ? document : Mismatch($"schema {id} cannot be used: {broken.Detail}")
+        MetadataImage image = metadata.Image;
+        return image.Tenants.Count > 0 && image.TryGetTopic(id, out TopicImage? topic)
+            ? image.Tenants.OwnerOf(topic.Name)
+            : TenantName.Default;
+    }
+
+    /// <summary>The schema of another tenant counts as unknown, because a validation error would reveal its fields.</summary>
+    private Result<SchemaDocument> Open(int id, string tenant)
+    {
+        MetadataImage image = metadata.Image;
+        SchemaRegistry registry = image.Schemas;
+        return registry.TryGetSchema(id, out SchemaImage? schema) && registry.IsOwnedBy(id, tenant, image.Tenants) ? documents.Open(registry, schema).TryGet(out SchemaDocument? document, out Error broken) ? document : Mismatch($"schema {id} cannot be used: {broken.Detail}")
             : IsNews(registry, id) ? new Error(ErrorCode.MetadataUnavailable, $"this node does not know yet whether there is a schema with the id {id}; repeat")
             : Mismatch($"no schema has the id {id}");
     }
@@ -146,7 +158,7 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
     /// <summary>Ids are given out one after the other, so one that is not known and too high may be newer than what this node has heard. It asks, once.</summary>
     private bool IsNews(SchemaRegistry registry, int id)
     {
-        if (id < registry.NextId)
+        if (id < registry.NextId && !registry.IsIdCounterExhausted)
         {
             return false;
         }

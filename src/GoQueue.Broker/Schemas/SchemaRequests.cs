@@ -44,7 +44,8 @@ internal sealed class SchemaRequests(BrokerEnvironment environment, IMetadataLog
             }
 
             now.Registry.TryGetSubject(subject, out SubjectImage? known);
-            if (draft.Id == 0 && Find(now.Registry, known, now.Document, includesDeleted: false) is { } same)
+            Guid fingerprint = FingerprintOf(now.Registry, subject, now.Document, draft.Id);
+            if (draft.Id == 0 && Find(now.Registry, known, fingerprint, includesDeleted: false) is { } same)
             {
                 return same;
             }
@@ -55,7 +56,18 @@ internal sealed class SchemaRequests(BrokerEnvironment environment, IMetadataLog
                 return new Error(ErrorCode.IncompatibleSchema, $"the schema is incompatible with an earlier one of subject '{subject}': {string.Join("; ", reasons)}");
             }
 
-            RegisterSchemaCommand command = new(subject, known?.Revision ?? 0, now.Document.Fingerprint, draft.Type, now.Document.Text, draft.References) { Id = draft.Id, SubjectVersion = draft.Version };
+            bool isNew = !now.Registry.TryGetSchema(fingerprint, out _);
+            if (TenantSchemas.CheckCapacity(metadata.Image, subject, isNew ? now.Document.Text.Length : 0) is { } full)
+            {
+                return full;
+            }
+
+            RegisterSchemaCommand command = new(subject, known?.Revision ?? 0, fingerprint, draft.Type, now.Document.Text, draft.References)
+            {
+                Id = draft.Id,
+                SubjectVersion = draft.Version,
+                BypassesIdCounter = isNew && now.Registry.IsIdCounterExhausted,
+            };
             Result<MetadataOutcome> decided = await ProposeAsync(command, cancellationToken);
             if (decided.IsOk)
             {
@@ -81,7 +93,7 @@ internal sealed class SchemaRequests(BrokerEnvironment environment, IMetadataLog
         }
 
         return !now.Registry.TryGetSubject(subject, out SubjectImage? known) || !(includesDeleted ? known.Versions.Count > 0 : known.IsLive) ? new Error(ErrorCode.UnknownSubject, $"there is no subject '{subject}'")
-            : Find(now.Registry, known, now.Document, includesDeleted) is { } same ? same
+            : Find(now.Registry, known, FingerprintOf(now.Registry, subject, now.Document, 0), includesDeleted) is { } same ? same
             : new Error(ErrorCode.UnknownSchema, $"subject '{subject}' has no such schema");
     }
 
@@ -118,9 +130,16 @@ internal sealed class SchemaRequests(BrokerEnvironment environment, IMetadataLog
         : document.WhyNot(payload, isFramed) is { } why ? new Error(ErrorCode.SchemaMismatch, $"{why.Path}: {why.Reason} (schema {schema.Id})")
         : document.ToJson(payload, isFramed);
 
-    private static RegisteredSchema? Find(SchemaRegistry registry, SubjectImage? subject, SchemaDocument document, bool includesDeleted)
+    /// <summary>An import with the id of an identical schema shares that schema: in a backup, two tenants may have the same id.</summary>
+    private Guid FingerprintOf(SchemaRegistry registry, string subject, SchemaDocument document, int importedId) =>
+        registry.TryGetSchema(importedId, out SchemaImage? schema)
+        && documents.Open(registry, schema).TryGet(out SchemaDocument? stored, out _) && stored.Fingerprint == document.Fingerprint
+            ? schema.Fingerprint
+            : TenantSchemas.FingerprintOf(registry, metadata.Image.Tenants, subject, document.Fingerprint);
+
+    private static RegisteredSchema? Find(SchemaRegistry registry, SubjectImage? subject, Guid fingerprint, bool includesDeleted)
     {
-        if (subject is not null && registry.TryGetSchema(document.Fingerprint, out SchemaImage? schema))
+        if (subject is not null && registry.TryGetSchema(fingerprint, out SchemaImage? schema))
         {
             foreach (SubjectVersion version in subject.Versions.Reverse())
             {
@@ -149,6 +168,7 @@ internal sealed class SchemaRequests(BrokerEnvironment environment, IMetadataLog
 
     private async ValueTask<Result<MetadataOutcome>> ProposeAsync(MetadataCommand command, CancellationToken cancellationToken) =>
         command.Validate() is { } malformed ? malformed
+        : command is SetSchemaSettingCommand set && TenantSchemas.CheckCapacity(metadata.Image, set.Subject, 0) is { } full ? full
         : !(await metadata.ProposeAsync(command, cancellationToken)).TryGet(out MetadataOutcome? outcome, out Error error) ? error
         : outcome.Error is { } refused ? refused
         : outcome;

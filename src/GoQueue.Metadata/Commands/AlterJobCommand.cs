@@ -8,8 +8,14 @@ namespace GoQueue.Metadata.Commands;
 /// <param name="ExpectedVersion">0 for a new one.</param>
 public sealed record AlterJobCommand(long Id, long ExpectedVersion, bool IsActive, string Document) : MetadataCommand
 {
+    /// <summary>
+    /// For a new job: the inactive job that is removed if the cluster has no free slot; 0 for the oldest. Needs format level 2.
+    /// </summary>
+    public long Evicts { get; init; }
+
     public override Error? Validate() =>
-        Id < 0 || ExpectedVersion < Id || (Id == 0 && ExpectedVersion != 0) ? new Error(ErrorCode.InvalidArgument, "a job is new, or changed as it was seen")
+        Evicts < 0 || (Evicts > 0 && Id != 0) ? new Error(ErrorCode.InvalidArgument, "only a new job evicts another job")
+        : Id < 0 || ExpectedVersion < Id || (Id == 0 && ExpectedVersion != 0) ? new Error(ErrorCode.InvalidArgument, "a job is new, or changed as it was seen")
         : Document.Length is 0 or > JobImage.MaxDocument ? new Error(ErrorCode.InvalidArgument, $"a job is described by 1 to {JobImage.MaxDocument} characters, this one by {Document.Length}")
         : null;
 }

@@ -16,6 +16,11 @@ public static class CommandLevel
             return later.Level;
         }
 
+        if (command is RegisterSchemaCommand { BypassesIdCounter: true } or AlterJobCommand { Evicts: > 0 })
+        {
+            return FormatLevel.Two;
+        }
+
         bool isOld = command.BasedOn is null && command switch
         {
             FormClusterCommand form => form.Level == FormatLevel.First,
@@ -43,6 +48,7 @@ public static class CommandLevel
         {
             CreateTopicCommand create => create with { Creator = Creator.None },
             RegisterBrokerCommand register => register with { Endpoints = register.Endpoints with { Kafka = null } },
+            AlterJobCommand job => job with { Evicts = 0 },
             _ => command,
         };
         return Of(fitting) <= image.Level ? fitting : Refuse(image, levelOf);

@@ -189,7 +189,7 @@ public static partial class MetadataCommandCodec
                 break;
             case AlterJobCommand alter:
                 WriteHead(to, CommandType.AlterJob);
-                to.WriteJob(alter.Id, alter.ExpectedVersion, alter.IsActive, alter.Document);
+                to.WriteJob(alter.Evicts > 0 ? -alter.Evicts : alter.Id, alter.ExpectedVersion, alter.IsActive, alter.Document);
                 break;
             case RaiseLevelCommand raise:
                 WriteHead(to, CommandType.RaiseLevel);
@@ -323,7 +323,7 @@ public static partial class MetadataCommandCodec
             case CommandType.AlterTenant:
                 return new AlterTenantCommand(from.ReadTenantChange(version));
             case CommandType.AlterJob:
-                return from.ReadJob();
+                return from.ReadJobCommand();
             case CommandType.RaiseLevel:
                 return new RaiseLevelCommand(from.ReadByte());
             default:

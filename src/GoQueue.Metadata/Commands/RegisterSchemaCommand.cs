@@ -15,6 +15,12 @@ public sealed record RegisterSchemaCommand(
     /// <summary>The version it has elsewhere; 0 for the next one.</summary>
     public int SubjectVersion { get; init; }
 
+    /// <summary>
+    /// Registers the schema although an import has moved <see cref="SchemaRegistry.NextId"/> to its maximum. Needs format level 2. A flag
+    /// is required because existing logs contain commands that were rejected for this reason, and replay must reject them again.
+    /// </summary>
+    public bool BypassesIdCounter { get; init; }
+
     public override Error? Validate() =>
         SubjectName.Validate(Subject) is { } refused ? refused
         : SchemaImage.WhyNot(Fingerprint, Type, Text, References) is { } why ? new Error(Text.Length > SchemaImage.MaxTextLength ? ErrorCode.SchemaTooLarge : ErrorCode.InvalidSchema, "the schema cannot be kept: " + why)

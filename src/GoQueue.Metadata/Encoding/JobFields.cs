@@ -19,7 +19,14 @@ internal static class JobFields
         to.WriteText(document);
     }
 
-    public static AlterJobCommand ReadJob(this ref FieldReader from) => new(from.ReadInt64(), from.ReadInt64(), from.ReadBoolean(), from.ReadText(JobImage.MaxDocument));
+    /// <summary>A negative id stands for a new job, and names the job that it evicts.</summary>
+    public static AlterJobCommand ReadJobCommand(this ref FieldReader from)
+    {
+        AlterJobCommand job = from.ReadJob();
+        return job.Id < 0 ? job with { Id = 0, Evicts = -job.Id } : job;
+    }
+
+    private static AlterJobCommand ReadJob(this ref FieldReader from) => new(from.ReadInt64(), from.ReadInt64(), from.ReadBoolean(), from.ReadText(JobImage.MaxDocument));
 
     public static void WriteJobs(this IBufferWriter<byte> to, ImmutableSortedDictionary<long, JobImage> jobs)
     {

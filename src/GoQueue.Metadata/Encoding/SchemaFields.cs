@@ -48,7 +48,7 @@ internal static class SchemaFields
     {
         to.WriteText(register.Subject);
         to.WriteInt64(register.ExpectedRevision);
-        to.WriteInt32(register.Id);
+        to.WriteInt32(register.BypassesIdCounter ? ~register.Id : register.Id);
         to.WriteInt32(register.SubjectVersion);
         to.WriteSchema(register.Fingerprint, register.Type, register.Text, register.References);
     }
@@ -61,7 +61,8 @@ internal static class SchemaFields
         int version = from.ReadInt32();
         return new RegisterSchemaCommand(subject, expected, from.ReadGuid(), (SchemaType)from.ReadByte(), from.ReadText(SchemaImage.MaxTextLength), from.ReadReferences())
         {
-            Id = id,
+            Id = id < 0 ? ~id : id,
+            BypassesIdCounter = id < 0,
             SubjectVersion = version,
         };
     }

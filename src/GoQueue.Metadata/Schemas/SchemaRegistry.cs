@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using GoQueue.Core;
+using GoQueue.Metadata.Tenants;
 
 namespace GoQueue.Metadata.Schemas;
 
@@ -19,6 +20,8 @@ public sealed class SchemaRegistry
     public const long MaxTextLength = 64 << 20;
 
     public static readonly SchemaRegistry Empty = new();
+
+    private Ownership? ownership;
 
     private SchemaRegistry()
     {
@@ -51,6 +54,9 @@ public sealed class SchemaRegistry
     /// <summary>The id of the next new schema.</summary>
     public int NextId { get; internal init; } = 1;
 
+    /// <summary>An import has used one of the highest ids, so new ids are no longer sequential.</summary>
+    public bool IsIdCounterExhausted => NextId == int.MaxValue;
+
     /// <summary>Of subjects without one of their own.</summary>
     public CompatibilityLevel Compatibility { get; internal init; } = CompatibilityLevel.Backward;
 
@@ -72,6 +78,23 @@ public sealed class SchemaRegistry
     {
         schema = null;
         return Ids.TryGetValue(fingerprint, out int id) && ById.TryGetValue(id, out schema);
+    }
+
+    /// <summary>Whether a subject of the tenant has the schema as a version. The first call on a registry builds an index.</summary>
+    public bool IsOwnedBy(int schemaId, string tenant, TenantRegistry tenants)
+    {
+        if (tenants.Count == 0)
+        {
+            return true;
+        }
+
+        if (ownership is not { } index || index.Tenants != tenants)
+        {
+            ownership = index = new Ownership(
+                tenants, [.. All.SelectMany(subject => subject.Versions.Select(one => (one.SchemaId, tenants.OwnerOf(subject.Name))))]);
+        }
+
+        return index.Owners.Contains((schemaId, tenant));
     }
 
     public SchemaMode ModeOf(SubjectImage? subject) => Mode == SchemaMode.ReadOnlyOverride ? Mode : subject?.Mode ?? Mode;
@@ -107,4 +130,6 @@ public sealed class SchemaRegistry
     };
 
     internal SchemaRegistry With(CompatibilityLevel compatibility, SchemaMode mode, int nextId) => new(this) { Compatibility = compatibility, Mode = mode, NextId = nextId };
+
+    private sealed record Ownership(TenantRegistry Tenants, HashSet<(int SchemaId, string Tenant)> Owners);
 }

@@ -32,7 +32,7 @@ internal static class SchemaRules
         {
             schema = new SchemaImage
             {
-                Id = command.Id > 0 ? command.Id : before.NextId,
+                Id = command.Id > 0 ? command.Id : before.IsIdCounterExhausted ? SpareId(before, revision) : before.NextId,
                 Fingerprint = command.Fingerprint,
                 Type = command.Type,
                 Text = command.Text,
@@ -111,6 +111,23 @@ internal static class SchemaRules
             : subject with { Mode = command.Value == 0 ? null : (SchemaMode)command.Value });
     }
 
+    /// <summary>
+    /// An unused id in the upper half of the range, which the counter does not reach without an import. The id follows from the log
+    /// position, so the id of a permanently deleted schema is not issued again, and snapshots need no second counter.
+    /// </summary>
+    private static int SpareId(SchemaRegistry registry, long revision)
+    {
+        const int Half = 1 << 30;
+        for (long position = revision; ; position++)
+        {
+            int id = Half + (int)(position % Half);
+            if (!registry.TryGetSchema(id, out _))
+            {
+                return id;
+            }
+        }
+    }
+
     private static Error? WhyNot(SchemaRegistry before, SubjectImage subject, SchemaImage? schema, RegisterSchemaCommand command)
     {
         SchemaMode mode = before.ModeOf(subject);
@@ -151,7 +168,8 @@ internal static class SchemaRules
 
         bool isFull = (subject.Revision == 0 && before.SubjectCount >= SchemaRegistry.MaxSubjects) || subject.Versions.Count >= SchemaRegistry.MaxVersions
             || subject.Versions is [.., { Version: int.MaxValue }]
-            || (schema is null && (before.SchemaCount >= SchemaRegistry.MaxSchemas || before.NextId == int.MaxValue || before.TextLength + command.Text.Length > SchemaRegistry.MaxTextLength));
+            || (schema is null && (before.SchemaCount >= SchemaRegistry.MaxSchemas || (before.IsIdCounterExhausted && !command.BypassesIdCounter)
+                || before.TextLength + command.Text.Length > SchemaRegistry.MaxTextLength));
         return isFull ? TooMany() : null;
     }
 

@@ -16,6 +16,7 @@ namespace GoQueue.Server.Grpc.Services;
 internal sealed class SchemaService(BrokerPorts broker, ActPlans plans, AccessGate access) : V1.Schemas.SchemasBase
 {
     [Needs(AccessActions.Create, ResourceKind.Schema)]
+    [Needs(AccessActions.Describe, ResourceKind.Schema, "references.subject")]
     public override async Task<V1.SchemasRegisterResponse> Register(V1.SchemasRegisterRequest request, ServerCallContext context)
     {
         SchemaDraft draft = DraftOf(request.Language, request.Text, request.References) with { Id = request.Id, Version = request.Version };
@@ -23,6 +24,7 @@ internal sealed class SchemaService(BrokerPorts broker, ActPlans plans, AccessGa
     }
 
     [Needs(AccessActions.Describe, ResourceKind.Schema)]
+    [Needs(AccessActions.Describe, ResourceKind.Schema, "references.subject")]
     public override async Task<V1.SchemasCheckResponse> Check(V1.SchemasCheckRequest request, ServerCallContext context)
     {
         SchemaDraft draft = DraftOf(request.Language, request.Text, request.References);
@@ -32,13 +34,20 @@ internal sealed class SchemaService(BrokerPorts broker, ActPlans plans, AccessGa
     [NeedsNoRight]
     public override async Task<V1.SchemasGetResponse> Get(V1.SchemasGetRequest request, ServerCallContext context)
     {
+        // A hidden schema gets the same error as one that does not exist.
+        HttpContext http = context.GetHttpContext();
+        if (request.Id == 0 && !access.Shows(http, ResourceKind.Schema, request.Subject))
+        {
+            throw Refusal.Of(ErrorCode.UnknownSubject, $"there is no subject '{request.Subject}'");
+        }
+
         V1.Schema schema = request.Id != 0
             ? ToWire((await broker.Schemas.FindAsync(request.Id, context.CancellationToken)).OrRefuse())
             : ToWire(Find((await broker.Schemas.ReadAsync(context.CancellationToken)).OrRefuse(), request.Subject, request.Version));
-        bool isShown = !access.IsOn || broker.Image.Schemas.VersionsOf(schema.Id).Any(place => access.Shows(context.GetHttpContext(), ResourceKind.Schema, place.Subject.Name) && (request.Id != 0 || place.Subject.Name == request.Subject));
-        if (!isShown)
+        if (request.Id != 0 && access.IsOn
+            && !broker.Image.Schemas.VersionsOf(schema.Id).Any(one => access.Shows(http, ResourceKind.Schema, one.Subject.Name)))
         {
-            throw Refusal.Of(ErrorCode.UnknownSchema, "there is no such schema that the caller may see");
+            throw Refusal.Of(ErrorCode.UnknownSchema, $"no schema has the id {request.Id}");
         }
 
         V1.SchemasGetResponse answer = new() { Schema = schema };
@@ -54,9 +63,10 @@ internal sealed class SchemaService(BrokerPorts broker, ActPlans plans, AccessGa
     public override async Task<V1.SchemasListResponse> List(V1.SchemasListRequest request, ServerCallContext context)
     {
         SchemaRegistry registry = (await broker.Schemas.ReadAsync(context.CancellationToken)).OrRefuse();
+        string prefix = access.Enter(context.GetHttpContext(), request.Prefix);
         return new V1.SchemasListResponse
         {
-            Subjects = { registry.All.Where(subject => subject.IsLive && subject.Name.StartsWith(request.Prefix, StringComparison.Ordinal) && access.Shows(context.GetHttpContext(), ResourceKind.Schema, subject.Name)).Select(subject => Summary(registry, subject)) },
+            Subjects = { registry.All.Where(subject => subject.IsLive && subject.Name.StartsWith(prefix, StringComparison.Ordinal) && access.Shows(context.GetHttpContext(), ResourceKind.Schema, subject.Name)).Select(subject => Summary(registry, subject)) },
         };
     }
 

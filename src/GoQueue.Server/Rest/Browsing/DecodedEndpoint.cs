@@ -5,6 +5,7 @@ using System.Text.Json;
 using GoQueue.Broker.Requests;
 using GoQueue.Core;
 using GoQueue.Core.Records;
+using GoQueue.Metadata;
 using GoQueue.Metadata.Schemas;
 using GoQueue.Metadata.Topics;
 using GoQueue.Server.Hosting;
@@ -54,7 +55,7 @@ internal sealed class DecodedEndpoint(RestContext rest, BrokerPorts broker)
             return;
         }
 
-        if (!(await broker.Schemas.FindAsync(coded.Schema, context.RequestAborted)).TryGet(out SchemaImage? schema, out error)
+        if (!(await FindSchemaAsync(target.Topic, coded.Schema, context.RequestAborted)).TryGet(out SchemaImage? schema, out error)
             || !broker.Schemas.Decode(schema, coded.Payload, coded.IsFramed).TryGet(out string? json, out error))
         {
             await Problem.WriteAsync(context, error);
@@ -65,6 +66,16 @@ internal sealed class DecodedEndpoint(RestContext rest, BrokerPorts broker)
         int end = json.Length <= limit ? json.Length : char.IsHighSurrogate(json[limit - 1]) ? limit - 1 : limit;
         DecodedAnswer answer = new() { SchemaId = schema.Id, SchemaType = schema.Type.ToString().ToUpperInvariant(), Json = json[..end], Truncated = end < json.Length };
         await JsonReply.SendAsync(context, StatusCodes.Status200OK, answer, static (writer, in given) => JsonSerializer.Serialize(writer, given, RestJson.Strict.DecodedAnswer));
+    }
+
+    /// <summary>The publisher chooses the schema id of a message, so only schemas of the topic's tenant are used for decoding.</summary>
+    private async ValueTask<Result<SchemaImage>> FindSchemaAsync(TopicImage topic, int id, CancellationToken cancellationToken)
+    {
+        Result<SchemaImage> found = await broker.Schemas.FindAsync(id, cancellationToken);
+        MetadataImage image = broker.Image;
+        return found.IsOk && !image.Schemas.IsOwnedBy(id, image.Tenants.OwnerOf(topic.Name), image.Tenants)
+            ? new Error(ErrorCode.UnknownSchema, $"no schema has the id {id}")
+            : found;
     }
 
     /// <param name="Payload">Null when it names no schema.</param>

@@ -58,6 +58,7 @@ internal static class RegistryReply
             ErrorCode.InvalidSubject => (422, 42208),
             ErrorCode.SchemaTooLarge or ErrorCode.MessageTooLarge => (422, 42209),
             ErrorCode.MalformedRequest or ErrorCode.InvalidArgument => (400, 400),
+            ErrorCode.PermissionDenied => (403, 40301),
             ErrorCode.PreconditionFailed => (412, 412),
             ErrorCode.Overloaded => (429, 429),
             ErrorCode.Timeout or ErrorCode.OutcomeUnknown => (500, 50002),

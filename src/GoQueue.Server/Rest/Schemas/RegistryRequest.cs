@@ -1,7 +1,9 @@
 using System.Text.Json;
 using GoQueue.Broker.Requests.Schemas;
 using GoQueue.Core;
+using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Schemas;
+using GoQueue.Server.Access;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace GoQueue.Server.Rest.Schemas;
@@ -81,12 +83,27 @@ internal static class RegistryRequest
         try
         {
             Result<SchemaDraft> draft = ToDraft(body, Flag(context, "normalize"));
-            return draft.IsOk ? draft.Value with { References = [.. draft.Value.References.Select(one => one with { Subject = rest.Access.Enter(context, one.Subject) })] } : draft;
+            return draft.IsOk ? AuthorizeReferences(rest.Access, context, draft.Value) : draft;
         }
         catch (Exception wrong) when (wrong is InvalidOperationException or FormatException or KeyNotFoundException)
         {
             return new Error(ErrorCode.MalformedRequest, "the body has a field of another type; expected are schema, schemaType, references (name, subject, version), id and version");
         }
+    }
+
+    /// <summary>A reference exposes the referenced schema and blocks its deletion, so the caller must be allowed to describe it.</summary>
+    private static Result<SchemaDraft> AuthorizeReferences(AccessGate access, HttpContext context, SchemaDraft draft)
+    {
+        SchemaReference[] references = [.. draft.References.Select(one => one with { Subject = access.Enter(context, one.Subject) })];
+        foreach (SchemaReference reference in references)
+        {
+            if (access.Refuse(context, AccessActions.Describe, ResourceKind.Schema, reference.Subject) is { } denied)
+            {
+                return denied;
+            }
+        }
+
+        return draft with { References = references };
     }
 
     private static Result<SchemaDraft> ToDraft(JsonElement body, bool isNormalized)
