@@ -96,12 +96,10 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
     {
         TransactionId id = IdOf(transaction.Producer);
         TransactionEnd how = isCommit ? TransactionEnd.Committed : TransactionEnd.Aborted;
-        if (RefuseName(transaction) is { } foreign)
-        {
-            return foreign;
-        }
-
-        Result<TransactionImage> ended = await EndAsync(new TransactionChange.End(id, how) { GoesOn = transaction.GoesOn, KeepsIdentity = transaction.KeepsIdentity }, cancellationToken);
+        TransactionChange.End end = new(id, how) { GoesOn = transaction.GoesOn, KeepsIdentity = transaction.KeepsIdentity };
+        Result<TransactionImage> ended = await VerifyNameAsync(transaction, cancellationToken) is { } foreign
+            ? foreign
+            : await EndAsync(end, cancellationToken);
         if (ended.IsOk)
         {
             return IdentityOf(ended.Value.Current);
@@ -115,7 +113,7 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
 
     public async ValueTask<Error> RegisterAsync(TransactionReference transaction, IReadOnlyList<TopicPartition> partitions, CancellationToken cancellationToken)
     {
-        if (RefuseName(transaction) is { } foreign)
+        if (await VerifyNameAsync(transaction, cancellationToken) is { } foreign)
         {
             return foreign;
         }
@@ -256,8 +254,28 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
     private Error? RefuseName(TransactionReference transaction) =>
         TransactionName.Validate(transaction.TransactionalId) is { } wrong ? wrong
         : log.Newest.TryGet(transaction.Producer.Id, out TransactionImage? known) && known.Name != transaction.TransactionalId
-            ? new Error(ErrorCode.UnknownTransaction, $"producer {transaction.Producer.Id} does not belong to the transactional id {transaction.TransactionalId}; name a transaction with the three values of its begin")
+            ? WrongProducer(transaction)
             : null;
+
+    /// <summary>
+    /// Callers are authorized for the transactional id, but a proposed change names only the producer. A producer that this node does not
+    /// know is therefore never proposed: by the time the change is applied, it may belong to another tenant's transaction.
+    /// </summary>
+    private async ValueTask<Error?> VerifyNameAsync(TransactionReference transaction, CancellationToken cancellationToken)
+    {
+        if (!log.Newest.TryGet(transaction.Producer.Id, out _) && await environment.CatchUpAsync(cancellationToken) is { } unsure)
+        {
+            return unsure;
+        }
+
+        return log.Newest.TryGet(transaction.Producer.Id, out _) ? RefuseName(transaction)
+            : TransactionName.Validate(transaction.TransactionalId) ?? WrongProducer(transaction);
+    }
+
+    private static Error WrongProducer(TransactionReference transaction) => new(
+        ErrorCode.UnknownTransaction,
+        $"producer {transaction.Producer.Id} does not belong to the transactional id {transaction.TransactionalId}; "
+        + "use the transactional id, producer id and epoch that begin returned");
 
     private static Error Unknown(string transactionalId) => new(ErrorCode.UnknownTransaction, $"no transaction was begun with the transactional id {transactionalId}, or it was not used for long");
 

@@ -75,8 +75,8 @@ internal sealed partial class ProduceRequest
                 continue;
             }
 
-            Result<ProducerIdentity> open = KeptTransactions.FindOpen(broker.Image.Transactions, client, partition) is { } known ? known
-                : await KeptTransactions.FindOpenAsync(broker.Transactions, broker.Image.Transactions, client, partition, CancellationToken.None);
+            Result<ProducerIdentity> open = await KeptTransactions.FindOpenAsync(
+                broker.Transactions, broker.Image.Transactions, new TransactionReference(id, client), partition, CancellationToken.None);
             Batches[i] = open.IsOk && TryStamp(batch.Records, open.Value) ? batch with { Since = client.Epoch }
                 : batch with { Refusal = open.IsOk ? KafkaError.CorruptMessage : open.Error.Code == ErrorCode.TransactionEnded ? KafkaError.UnknownProducerId : open.Error.Code.ToKafka() };
         }

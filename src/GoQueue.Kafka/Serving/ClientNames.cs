@@ -28,8 +28,13 @@ internal sealed class ClientNames(IKafkaBroker broker, IKafkaClient client)
     }
 
     /// <summary>A topic by its id, which newer clients send instead of the name.</summary>
-    public KafkaError Find(Guid id, AccessActions action, out TopicImage? topic) =>
-        broker.Image.TryGetTopic(new TopicId(id), out topic) && client.Refuse(action, ResourceKind.Topic, topic.Name) is null ? KafkaError.None : KafkaError.UnknownTopicId;
+    public KafkaError Find(Guid id, AccessActions action, out TopicImage? topic)
+    {
+        bool isAllowed = broker.Image.TryGetTopic(new TopicId(id), out TopicImage? found)
+            && client.Refuse(action, ResourceKind.Topic, found.Name) is null;
+        topic = isAllowed ? found : null; // a response must not reveal the name of a denied topic
+        return isAllowed ? KafkaError.None : KafkaError.UnknownTopicId;
+    }
 
     /// <summary>One of them, whichever the client gave.</summary>
     public KafkaError Find(string? name, Guid id, AccessActions action, out TopicImage? topic) => name is { Length: > 0 } ? Find(name, action, out topic) : Find(id, action, out topic);

@@ -25,7 +25,7 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
             if (error == KafkaError.None)
             {
                 List<string> topics = Find(request, names);
-                await SettleAsync(request, gone);
+                await SettleAsync(request, names, gone);
                 if (request is { Fetch: { } fetch, Epoch: not -1 } && session.Partitions.Count > 0)
                 {
                     (polled, error, why) = await PollAsync(group, request.Member, fetch, topics, gone);
@@ -91,10 +91,20 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
         return topics;
     }
 
-    private async ValueTask SettleAsync(ShareRequest request, CancellationToken gone)
+    private async ValueTask SettleAsync(ShareRequest request, ClientNames names, CancellationToken gone)
     {
-        IEnumerable<(TopicPartition, IReadOnlyList<Acknowledgement>)> all =
-            request.Partitions.Where(static one => one.Acknowledged.Count > 0).Select(static one => (new TopicPartition(new TopicId(one.Topic), new PartitionIndex(one.Partition)), one.Acknowledged));
+        List<(TopicPartition, IReadOnlyList<Acknowledgement>)> all = [];
+        foreach (SharedPartition one in request.Partitions.Where(static one => one.Acknowledged.Count > 0))
+        {
+            // The session still holds messages that were leased before the right to the topic was withdrawn.
+            TopicPartition partition = new(new TopicId(one.Topic), new PartitionIndex(one.Partition));
+            Of(partition).Settled = names.Find(one.Topic, AccessActions.Consume, out _);
+            if (Of(partition).Settled == KafkaError.None)
+            {
+                all.Add((partition, one.Acknowledged));
+            }
+        }
+
         foreach ((TopicPartition partition, KafkaError error) in await session.SettleAsync(all, lease, gone))
         {
             Of(partition).Settled = error;

@@ -25,19 +25,22 @@ internal sealed partial class TxnOffsetCommitRequest
             positions.AddRange(errors[i] == KafkaError.None ? Topics[i].Partitions.Select(one => new CommittedPosition(new TopicPartition(topic!.Id, new PartitionIndex(one.Index)), new Offset(one.Offset))) : []);
         }
 
-        all = all != KafkaError.None || positions.Count == 0 ? all : await CommitAsync(names.Inner(Group), positions, broker, to.Version >= RaisedTransaction.FirstCommit ? id : null, gone);
+        all = all != KafkaError.None || positions.Count == 0 ? all : await CommitAsync(names.Inner(Group), positions, broker, id, to.Version >= RaisedTransaction.FirstCommit, gone);
         new TxnOffsetCommitResponse { Topics = [.. Topics.Select((topic, i) => Show(topic, all != KafkaError.None ? all : errors[i]))] }.Write(to);
     }
 
     private static TxnOffsetCommitResponse.Topic Show(Topic topic, KafkaError error) =>
         new() { Name = topic.Name, Partitions = Array.ConvertAll(topic.Partitions, one => new TxnOffsetCommitResponse.Partition { Index = one.Index, Error = error }) };
 
-    /// <param name="raised">The transactional id of a client that names the transaction itself; null for one that keeps an identity.</param>
-    private async ValueTask<KafkaError> CommitAsync(string group, List<CommittedPosition> positions, IKafkaBroker broker, string? raised, CancellationToken gone)
+    /// <param name="isRaised">The client raises its epoch with every transaction (KIP-890); an older client keeps one identity.</param>
+    private async ValueTask<KafkaError> CommitAsync(
+        string group, List<CommittedPosition> positions, IKafkaBroker broker, string id, bool isRaised, CancellationToken gone)
     {
         ProducerIdentity client = new(new ProducerId(Producer), Epoch);
-        Result<ProducerIdentity> open = raised is null ? await KeptTransactions.FindOpenAsync(broker.Transactions, broker.Image.Transactions, client, null, gone)
-            : await broker.Transactions.CheckAsync(new TransactionReference(raised, client), gone) is { Code: not ErrorCode.None } foreign ? foreign
+        TransactionReference named = new(id, client);
+        Result<ProducerIdentity> open = !isRaised
+            ? await KeptTransactions.FindOpenAsync(broker.Transactions, broker.Image.Transactions, named, null, gone)
+            : await broker.Transactions.CheckAsync(named, gone) is { Code: not ErrorCode.None } foreign ? foreign
             : (Result<ProducerIdentity>)client;
         if (!open.TryGet(out ProducerIdentity transaction, out Error refused))
         {
@@ -56,7 +59,7 @@ internal sealed partial class TxnOffsetCommitRequest
         return KafkaError.None;
 
         // Older clients are not told of a foreign identity, which some take for the end of the producer: so they abort.
-        KafkaError Tell(ErrorCode code) => code != ErrorCode.TransactionEnded ? code.ToGroupError() : raised is null ? KafkaError.UnknownMemberId : KafkaError.TransactionAbortable;
+        KafkaError Tell(ErrorCode code) => code != ErrorCode.TransactionEnded ? code.ToGroupError() : !isRaised ? KafkaError.UnknownMemberId : KafkaError.TransactionAbortable;
     }
 
     /// <summary>Whoever has the partition, when the client does not say which member it is.</summary>

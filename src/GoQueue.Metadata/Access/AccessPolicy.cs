@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
+using GoQueue.Metadata.Transactions;
 
 namespace GoQueue.Metadata.Access;
 
@@ -29,7 +30,10 @@ public sealed class AccessPolicy
     /// <param name="name">Of the resource with its tenant before it, whether or not it exists; empty for the cluster.</param>
     public AccessDecision Decide(string user, IReadOnlyList<string> roles, string tenant, AccessActions action, ResourceKind kind, string name)
     {
-        if (tenants.OwnerOf(name) != tenant && !IsAdmin(user, roles, tenant))
+        // The brokers' own transactions move the dead letters of every tenant, although their ids have no tenant prefix.
+        bool isInternal = kind == ResourceKind.Transaction && TransactionName.IsOwn(name)
+            && (action == AccessActions.Publish || tenants.Count > 0);
+        if ((isInternal || tenants.OwnerOf(name) != tenant) && !IsAdmin(user, roles, tenant))
         {
             return new AccessDecision(false, null) { IsForeign = true };
         }

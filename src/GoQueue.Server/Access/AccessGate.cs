@@ -5,6 +5,7 @@ using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 using GoQueue.Metadata.Transactions;
 using GoQueue.Server.Grpc.Services;
+using GoQueue.Server.Tenants;
 
 namespace GoQueue.Server.Access;
 
@@ -108,6 +109,10 @@ internal sealed class AccessGate(AccessOptions options, IMetadataView metadata, 
         if (IsOn)
         {
             http.Caller().Names.EnterAll(body);
+            if (ForeignNames.ForClusterCall(http)?.Resolve(body) is { } foreign)
+            {
+                return foreign;
+            }
         }
 
         if ((!IsOn && !audit.IsOn) || http.GetEndpoint() is not { } endpoint)

@@ -1,6 +1,7 @@
 using GoQueue.Core;
 using GoQueue.Server.Grpc.Protocol;
 using Google.Protobuf;
+using GoQueue.Server.Tenants;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 
@@ -32,6 +33,10 @@ internal sealed class AccessInterceptor(AccessGate gate) : Interceptor
         catch (RpcException refused) when (http.Caller().Names != TenantNames.Default)
         {
             throw Refusal.Reworded(refused, http.Caller().Names.LeaveText);
+        }
+        catch (RpcException refused) when (ForeignNames.ForClusterCall(http) is { } foreign)
+        {
+            throw Refusal.Reworded(refused, foreign.Hide);
         }
     }
 

@@ -1,6 +1,7 @@
 using GoQueue.Metadata.Access;
 using Google.Protobuf;
 using Google.Protobuf.Collections;
+using GoQueue.Server.Tenants;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Access;
@@ -59,7 +60,17 @@ internal static class HiddenNames
                 break;
         }
 
-        foreach (V1.PlannedChange change in (answer as V1.Plan ?? (answer as V1.IPlannedResponse)?.Plan)?.Changes ?? [])
+        V1.Plan? plan = answer as V1.Plan ?? (answer as V1.IPlannedResponse)?.Plan;
+        if (plan is not null)
+        {
+            ForeignNames.For(http)?.Hide(plan);
+        }
+        else
+        {
+            ForeignNames.ForClusterCall(http)?.Hide(answer);
+        }
+
+        foreach (V1.PlannedChange change in plan?.Changes ?? [])
         {
             change.What = http.Caller().Names.LeaveText(change.What);
         }

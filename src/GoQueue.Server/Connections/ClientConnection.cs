@@ -30,6 +30,9 @@ internal sealed class ClientConnection(ListenerKind listener, EndPoint? remote, 
     /// <summary>Who it has shown to be; null without authentication.</summary>
     public string? User { get; private set; }
 
+    /// <summary>The tenant of <see cref="User"/>.</summary>
+    public string Tenant { get; private set; } = TenantName.Default;
+
     /// <summary>What it has proved last, so that the same credential is not checked for each request.</summary>
     public KnownCaller? Known
     {
@@ -37,6 +40,7 @@ internal sealed class ClientConnection(ListenerKind listener, EndPoint? remote, 
         set
         {
             known = value;
+            Tenant = value?.Caller.Tenant ?? Tenant;
             User = value?.Caller.User is { Length: > 0 } user ? user : User; // seen while its first request goes on, which may be a stream without end
         }
     }
@@ -62,6 +66,7 @@ internal sealed class ClientConnection(ListenerKind listener, EndPoint? remote, 
 
     public void RequestEnded(HttpContext request)
     {
+        Tenant = request.Features.Get<Caller>() is { User.Length: > 0 } caller ? caller.Tenant : Tenant;
         User = UserOf(request) ?? User;
         Interlocked.Decrement(ref requests);
     }

@@ -1,6 +1,8 @@
 using GoQueue.Core;
+using GoQueue.Metadata.Tenants;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Hosting;
+using GoQueue.Server.Tenants;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Connections;
@@ -13,14 +15,16 @@ internal sealed class ConnectionAdmin(ServerOptions options, OpenConnections con
     private const int UsualLimit = 1000;
 
     /// <summary>Codes: InvalidArgument.</summary>
-    public Result<V1.ListConnectionsResponse> List(V1.ListConnectionsRequest request)
+    public Result<V1.ListConnectionsResponse> List(HttpContext http, V1.ListConnectionsRequest request)
     {
         if (request.Limit is < 0 or > MostAtOnce)
         {
             return new Error(ErrorCode.InvalidArgument, $"limit is 0 to {MostAtOnce}, not {request.Limit}");
         }
 
-        IReadOnlyList<ClientConnection> open = connections.List();
+        IReadOnlyList<ClientConnection> open = ForeignNames.For(http) is null
+            ? connections.List()
+            : [.. connections.List().Where(static connection => connection.Tenant == TenantName.Default)];
         V1.ListConnectionsResponse response = new() { Node = options.NodeId.Value, Total = open.Count };
         response.Connections.AddRange(open.Take(request.Limit == 0 ? UsualLimit : request.Limit).Select(ToWire));
         return response;

@@ -82,7 +82,8 @@ internal sealed partial class GroupService
     private async Task<IEnumerable<V1.SettleResult>> SettleAsync(SettleRequest request, ServerCallContext context, V1.Transaction? transaction = null)
     {
         request = request with { Transaction = await transactions.EnterAsync(transaction, context.CancellationToken) };
-        IReadOnlyList<SettleOutcome> outcomes = (await leasing.SettleAsync(request, context.CancellationToken)).OrRefuse();
+        IReadOnlyList<SettleOutcome> outcomes =
+            (await leasing.SettleAsync(context.GetHttpContext(), request, context.CancellationToken)).OrRefuse();
         Error first = outcomes[0].Error;
         if (first.Code != ErrorCode.None && outcomes.All(outcome => outcome.Error.Code == first.Code))
         {

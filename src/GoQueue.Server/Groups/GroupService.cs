@@ -103,7 +103,9 @@ internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing le
 
     [NeedsNoRight]
     public override async Task<V1.GroupsPriorityStatsResponse> PriorityStats(V1.GroupsPriorityStatsRequest request, ServerCallContext context) =>
-        GroupMapping.ToWire((await broker.Groups.DescribeLanesAsync(request.HasTopic ? request.Topic : null, request.HasGroup ? request.Group : null, context.CancellationToken)).OrRefuse());
+        GroupMapping.ToWire((await PriorityStatistics.ReadAsync(
+            broker, access, context.GetHttpContext(), request.HasTopic ? request.Topic : null, request.HasGroup ? request.Group : null))
+            .OrRefuse());
 
     [Needs(AccessActions.Delete, ResourceKind.Group)]
     public override Task<V1.GroupsDeleteResponse> Delete(V1.GroupsDeleteRequest request, ServerCallContext context) => deletion.DeleteAsync(context.GetHttpContext(), request, context.CancellationToken).AnswerAsync();

@@ -1,5 +1,6 @@
 using GoQueue.Broker.Requests.Groups;
 using GoQueue.Core;
+using GoQueue.Metadata;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
@@ -100,8 +101,11 @@ internal sealed class MessageLeasing(BrokerPorts broker, AccessGate access, Quot
         : (TimeSpan?)null;
 
     /// <summary>One outcome for each receipt, in order. Codes: InvalidArgument and those of the port.</summary>
-    public ValueTask<Result<IReadOnlyList<SettleOutcome>>> SettleAsync(SettleRequest request, CancellationToken cancellationToken) =>
-        MistakeOf(request) is { } mistake ? new(mistake) : broker.Groups.SettleAsync(request, cancellationToken);
+    public ValueTask<Result<IReadOnlyList<SettleOutcome>>> SettleAsync(
+        HttpContext http, SettleRequest request, CancellationToken cancellationToken) =>
+        (MistakeOf(request) ?? Authorize(http, ref request)) is { } error
+            ? new(error)
+            : broker.Groups.SettleAsync(request, cancellationToken);
 
     /// <summary>For a caller that did not get its answer: the messages go to somebody else at once, and it does not count as a failure.</summary>
     public async ValueTask GiveBackAsync(string group, PollResult polled)
@@ -115,6 +119,47 @@ internal sealed class MessageLeasing(BrokerPorts broker, AccessGate access, Quot
     }
 
     public static Receipt ReceiptOf(PolledPartition partition, LeasedRange lease) => new(partition.Partition, lease.First, lease.Count, lease.Delivery);
+
+    /// <summary>
+    /// A receipt contains a topic id that the caller can choose freely, so each topic is authorized here. A receipt of a topic that this
+    /// node does not know cannot be authorized, and is replaced by null, for which the broker returns UnknownReceipt.
+    /// </summary>
+    private Error? Authorize(HttpContext http, ref SettleRequest request)
+    {
+        if (!access.IsOn)
+        {
+            return null;
+        }
+
+        MetadataImage image = broker.Image;
+        Receipt?[]? known = null;
+        TopicId? allowed = null;
+        for (int i = 0; i < request.Receipts.Count; i++)
+        {
+            if (request.Receipts[i]?.Partition.Topic is not { } id || id == allowed)
+            {
+                continue;
+            }
+
+            if (!image.TryGetTopic(id, out TopicImage? topic))
+            {
+                (known ??= [.. request.Receipts])[i] = null;
+                continue;
+            }
+
+            if (access.Refuse(http, AccessActions.Consume, ResourceKind.Topic, topic.Name) is { } denied)
+            {
+                return access.Shows(http, ResourceKind.Topic, topic.Name)
+                    ? denied
+                    : denied with { Detail = $"{http.Caller()} may not consume the topic of receipt {i + 1}" };
+            }
+
+            allowed = id;
+        }
+
+        request = known is null ? request : request with { Receipts = known };
+        return null;
+    }
 
     private async ValueTask<PollResult> EndExpiredAsync(string group, PollResult polled)
     {

@@ -20,7 +20,8 @@ internal sealed class NodeService(SettingsAdmin settings, ConnectionAdmin connec
         settings.AlterAsync(request, context.CancellationToken).AnswerAsync();
 
     [Needs(AccessActions.Describe, ResourceKind.Cluster)]
-    public override Task<V1.ListConnectionsResponse> ListConnections(V1.ListConnectionsRequest request, ServerCallContext context) => connections.List(request).AnswerAsync();
+    public override Task<V1.ListConnectionsResponse> ListConnections(V1.ListConnectionsRequest request, ServerCallContext context) =>
+        connections.List(context.GetHttpContext(), request).AnswerAsync();
 
     [Needs(AccessActions.Describe, ResourceKind.Cluster)]
     public override Task<V1.GetRatesResponse> GetRates(V1.GetRatesRequest request, ServerCallContext context) => Task.FromResult(rates.ToWire());

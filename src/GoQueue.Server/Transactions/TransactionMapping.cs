@@ -4,6 +4,7 @@ using GoQueue.Core;
 using GoQueue.Metadata.Planning;
 using GoQueue.Metadata.Topics;
 using GoQueue.Metadata.Transactions;
+using GoQueue.Server.Access;
 using GoQueue.Server.Grpc.Protocol;
 using GoQueue.Server.Hosting;
 using GoQueue.Server.Plans;
@@ -13,7 +14,7 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Transactions;
 
 /// <summary>Between what the broker says of transactions and the messages of the protocol, which are the answers of REST too.</summary>
-internal sealed class TransactionMapping(BrokerPorts broker, TimeProvider time)
+internal sealed class TransactionMapping(BrokerPorts broker, AccessGate access, TimeProvider time)
 {
     /// <summary>Partitions of one transaction whose leaders are asked for a description; of more, the first.</summary>
     private const int MaxAsked = 100;
@@ -30,6 +31,33 @@ internal sealed class TransactionMapping(BrokerPorts broker, TimeProvider time)
         TransactionReference transaction = ToReference(named);
         (await broker.Transactions.CheckAsync(transaction, cancellationToken)).OrRefuse();
         return transaction.Producer;
+    }
+
+    /// <summary>
+    /// A heartbeat starts the session timeout of an open transaction, so it requires the right to use the producer's transactional id.
+    /// Codes: PermissionDenied, and those of <see cref="ITransactionRequests.HeartbeatAsync"/>.
+    /// </summary>
+    public async ValueTask<Result<TransactionImage?>> HeartbeatAsync(
+        HttpContext http, ProducerIdentity producer, CancellationToken cancellationToken)
+    {
+        Error? denied = access.RefuseTransaction(http, producer.Id);
+        if (denied is { Code: ErrorCode.MetadataUnavailable })
+        {
+            // The id is newer than this node's metadata. Catch up, then authorize again.
+            if (!(await broker.Transactions.ListAsync(cancellationToken)).TryGet(out _, out Error unavailable))
+            {
+                return unavailable;
+            }
+
+            denied = access.RefuseTransaction(http, producer.Id);
+        }
+
+        return denied switch
+        {
+            null => await broker.Transactions.HeartbeatAsync(producer, cancellationToken),
+            { Code: ErrorCode.MetadataUnavailable } => new Error(ErrorCode.UnknownProducer, $"producer id {producer.Id} was never issued"),
+            { } error => error,
+        };
     }
 
     public static TransactionReference ToReference(V1.Transaction? named) => named is null

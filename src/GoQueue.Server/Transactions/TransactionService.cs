@@ -47,7 +47,7 @@ internal sealed class TransactionService(BrokerPorts broker, TransactionMapping 
     public override async Task<V1.TransactionsHeartbeatResponse> Heartbeat(V1.TransactionsHeartbeatRequest request, ServerCallContext context)
     {
         ProducerIdentity producer = new(new ProducerId(request.ProducerId), (short)Math.Clamp(request.Epoch, -1, short.MaxValue));
-        return ToWire(producer, (await broker.Transactions.HeartbeatAsync(producer, context.CancellationToken)).OrRefuse());
+        return ToWire(producer, (await mapping.HeartbeatAsync(context.GetHttpContext(), producer, context.CancellationToken)).OrRefuse());
     }
 
     [NeedsNoRight]

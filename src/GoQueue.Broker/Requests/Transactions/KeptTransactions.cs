@@ -73,23 +73,26 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
     /// The open transaction that a client means at a leader; with a partition only when that was registered: nothing that comes late opens one. Codes: TransactionEnded, and those of the metadata log.
     /// </summary>
     /// <param name="here">What this node knows; others are asked before a refusal.</param>
-    public static async ValueTask<Result<ProducerIdentity>> FindOpenAsync(ITransactionRequests transactions, TransactionRegistry here, ProducerIdentity identity, TopicPartition? partition, CancellationToken cancellationToken)
+    public static async ValueTask<Result<ProducerIdentity>> FindOpenAsync(
+        ITransactionRequests transactions, TransactionRegistry here, TransactionReference client, TopicPartition? partition,
+        CancellationToken cancellationToken)
     {
-        if (FindOpen(here, identity, partition) is { } known)
+        if (FindOpen(here, client, partition) is { } known)
         {
             return known;
         }
 
         return !(await transactions.ListAsync(cancellationToken)).TryGet(out TransactionRegistry? all, out Error unsure) ? unsure
-            : FindOpen(all, identity, partition) is { } found ? found
-            : new Error(ErrorCode.TransactionEnded, $"producer {identity.Id} has no open transaction at epoch {identity.Epoch} in which this may be done");
+            : FindOpen(all, client, partition) is { } found ? found
+            : new Error(ErrorCode.TransactionEnded, $"producer {client.Producer.Id} has no open transaction that allows this");
     }
 
     /// <summary>The same, when it is known here.</summary>
-    public static ProducerIdentity? FindOpen(TransactionRegistry here, ProducerIdentity identity, TopicPartition? partition) =>
-        here.TryGet(identity.Id, out TransactionImage? known)
+    public static ProducerIdentity? FindOpen(TransactionRegistry here, TransactionReference client, TopicPartition? partition) =>
+        here.TryGet(client.Producer.Id, out TransactionImage? known)
+            && known.Name == client.TransactionalId // the caller was authorized for this name, not for the producer id
             && known.State == TransactionState.Ongoing
-            && known.MeantBy(new TransactionId(identity.Id, identity.Epoch)) == known.Current
+            && known.MeantBy(new TransactionId(client.Producer.Id, client.Producer.Epoch)) == known.Current
             && (partition is not { } one || known.IsRegistered(one))
             ? IdentityOf(known.Current)
             : null;

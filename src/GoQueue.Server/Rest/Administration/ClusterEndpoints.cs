@@ -1,6 +1,7 @@
 using GoQueue.Core;
 using GoQueue.Server.Administration;
 using Google.Protobuf;
+using GoQueue.Server.Tenants;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Rest.Administration;
@@ -46,7 +47,9 @@ internal sealed class ClusterEndpoints(RestContext rest, ClusterAdmin admin)
             request.Node = node;
         }
 
-        return query.Error is { } mistake ? Problem.WriteAsync(context, mistake) : AnswerAsync(context, admin.ListPartitions(request));
+        return (query.Error ?? ForeignNames.For(context)?.Resolve(request)) is { } mistake
+            ? Problem.WriteAsync(context, mistake)
+            : AnswerAsync(context, admin.ListPartitions(request));
     }
 
     public async Task PlanAsync(HttpContext context)
@@ -91,7 +94,9 @@ internal sealed class ClusterEndpoints(RestContext rest, ClusterAdmin admin)
             request.Topics.Add(topic);
         }
 
-        await PlannedCall.AnswerAsync(context, request, admin.CancelReassignmentAsync, static answer => answer.Reassignment);
+        await (ForeignNames.For(context)?.Resolve(request) is { } denied
+            ? Problem.WriteAsync(context, denied)
+            : PlannedCall.AnswerAsync(context, request, admin.CancelReassignmentAsync, static answer => answer.Reassignment));
     }
 
     public async Task TransferLeaderAsync(HttpContext context)

@@ -32,7 +32,9 @@ internal sealed class NodeEndpoints(RestContext rest, SettingsAdmin settings, Co
     {
         QueryReader query = new(context.Request.Query, ["limit"]);
         V1.ListConnectionsRequest request = new() { Limit = query.Number("limit", 0, 1, ConnectionAdmin.MostAtOnce) };
-        return query.Error is { } mistake ? Problem.WriteAsync(context, mistake) : JsonReply.AnswerAsync(context, connections.List(request), static answer => answer);
+        return query.Error is { } mistake
+            ? Problem.WriteAsync(context, mistake)
+            : JsonReply.AnswerAsync(context, connections.List(context, request), static answer => answer);
     }
 
     public async Task GetDiagnosticsAsync(HttpContext context)

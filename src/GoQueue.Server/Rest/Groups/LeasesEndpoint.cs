@@ -22,12 +22,14 @@ internal sealed class LeasesEndpoint(RestContext rest, BrokerPorts broker)
             return;
         }
 
-        bool maySettle = rest.Access.Decide(context.Caller(), AccessActions.Consume, ResourceKind.Group, name).IsAllowed;
+        bool mayConsume = rest.Access.Decide(context.Caller(), AccessActions.Consume, ResourceKind.Group, name).IsAllowed;
         List<LeaseAnswer> leases = [];
         foreach (GroupPartition partition in group.Partitions.Where(partition => partition.InFlight > 0 && rest.Access.Shows(context, ResourceKind.Topic, partition.Topic)))
         {
             if (leases.Count < Most && (await broker.Groups.DescribeMessagesAsync(name, partition.Partition, Offset.Max(Offset.Zero, partition.Committed), partition.End, context.RequestAborted)).TryGet(out GroupMessages? messages, out _))
             {
+                bool maySettle = mayConsume
+                    && rest.Access.Decide(context.Caller(), AccessActions.Consume, ResourceKind.Topic, partition.Topic).IsAllowed;
                 leases.AddRange(messages.InWork.Select(lease => new LeaseAnswer
                 {
                     Topic = context.Shown(partition.Topic),

@@ -5,7 +5,7 @@ using GoQueue.Server.Hosting;
 namespace GoQueue.Server.Rest.Groups;
 
 /// <summary><c>GET /v1/priority/stats</c>: what waits of each priority, by partition and group.</summary>
-internal sealed class PriorityEndpoint(BrokerPorts broker)
+internal sealed class PriorityEndpoint(RestContext rest, BrokerPorts broker)
 {
     private static readonly string[] Known = ["topic", "group"];
 
@@ -18,6 +18,9 @@ internal sealed class PriorityEndpoint(BrokerPorts broker)
             return;
         }
 
-        await JsonReply.AnswerAsync(context, await broker.Groups.DescribeLanesAsync(query.Text("topic"), query.Text("group"), context.RequestAborted), GroupMapping.ToWire);
+        await JsonReply.AnswerAsync(
+            context,
+            await PriorityStatistics.ReadAsync(broker, rest.Access, context, query.Text("topic"), query.Text("group")),
+            GroupMapping.ToWire);
     }
 }

@@ -59,7 +59,7 @@ internal sealed class SettleEndpoints(RestContext rest, MessageLeasing leasing)
     public async Task SettleAsync(HttpContext context, IReadOnlyList<string> texts, Func<IReadOnlyList<Receipt?>, SettleRequest> toRequest)
     {
         Receipt?[] receipts = [.. texts.Select(static text => Receipt.TryParse(text, out Receipt receipt) ? receipt : (Receipt?)null)];
-        Result<IReadOnlyList<SettleOutcome>> settled = await leasing.SettleAsync(toRequest(receipts), context.RequestAborted);
+        Result<IReadOnlyList<SettleOutcome>> settled = await leasing.SettleAsync(context, toRequest(receipts), context.RequestAborted);
         if (!settled.TryGet(out IReadOnlyList<SettleOutcome>? outcomes, out Error error))
         {
             await Problem.WriteAsync(context, error);

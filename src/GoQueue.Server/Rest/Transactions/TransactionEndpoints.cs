@@ -135,7 +135,7 @@ internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker,
         }
 
         ProducerIdentity producer = new(new ProducerId(id), (short)Math.Clamp(body.Epoch, -1, short.MaxValue));
-        Result<TransactionImage?> heard = await broker.Transactions.HeartbeatAsync(producer, context.RequestAborted);
+        Result<TransactionImage?> heard = await mapping.HeartbeatAsync(context, producer, context.RequestAborted);
         await JsonReply.AnswerAsync(context, heard, image => TransactionService.ToWire(producer, image));
     }
 
