@@ -10,21 +10,25 @@ const here = dirname(fileURLToPath(import.meta.url));
 const root = resolve(here, '../..');
 const out = resolve(process.argv[2] ?? join(root, 'dist/site'));
 const escape = (text) => text.replace(/[&<>"]/g, (one) => ({ '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' })[one]);
-const pageOf = (path) => (path === 'README.md' ? 'index.html' : path.replace(/\.md$/, '.html'));
+const pageOf = (path) => (path.endsWith('.md') ? path.replace(/\.md$/, '.html') : `${path}/index.html`);
 const plain = (html) => html.replace(/<[^>]*>/g, '').replace(/&lt;/g, '<').replace(/&gt;/g, '>').replace(/&quot;/g, '"').replace(/&#39;/g, "'").replace(/&amp;/g, '&');
 
 const pages = new Map(); // by path of the document; in the order in which links lead to them
 const files = new Set(); // linked, and copied as they are
 const links = []; // to be checked when all headings are known
-const waiting = ['README.md'];
 const made = new Map(); // by path: files that are not in the repository
 if (process.argv[3]) {
   const description = JSON.parse(readFileSync(process.argv[3], 'utf8'));
   made.set('docs/calls.md', apiDocument(description));
   made.set('docs/openapi.json', JSON.stringify(description));
   made.set('docs/goqueue.postman_collection.json', JSON.stringify(postmanCollection(description), null, 1));
-  waiting.push('docs/calls.md');
 }
+
+const navigation = JSON.parse(readFileSync(join(here, 'navigation.json'), 'utf8'));
+if (!made.size) for (const section of navigation) delete section.pages['docs/calls.md'];
+const waiting = navigation.flatMap((section) => Object.keys(section.pages));
+const unlisted = readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md') && !waiting.includes(`docs/${name}`));
+if (unlisted.length) throw new Error(`add these pages to docs/site/navigation.json: ${unlisted.join(', ')}`);
 
 /** Where a link leads: documents become pages, folders lists of their documents. */
 function follow(from, href) {
@@ -37,7 +41,7 @@ function follow(from, href) {
   if (isPage) waiting.push(path);
   else files.add(path);
   if (anchor) links.push({ from, path, anchor });
-  const page = isFolder ? `${path}/index.html` : isPage ? pageOf(path) : path;
+  const page = isPage ? pageOf(path) : path;
   return (target ? posix.relative(posix.dirname(pageOf(from)), page) : '') + (anchor ? `#${anchor}` : '');
 }
 
@@ -85,12 +89,35 @@ function tableOf({ parser }, { header, rows }) {
   return `<table><thead>${row(header, 'th')}</thead><tbody>${rows.map((cells) => row(cells, 'td')).join('')}</tbody></table>`;
 }
 
-/** What the search looks through: the text of each section. */
-function entriesOf({ page, title, html }) {
+/** One search entry for each heading. A page that the navigation does not list, such as an ADR, belongs to the last section: internals. */
+function entriesOf([path, { page, title, html }]) {
+  const { title: section, searchWeight: weight } = navigation.find((one) => path in one.pages) ?? navigation.at(-1);
   return html.split(/(?=<h[1-6] id=)/).filter((part) => part.startsWith('<h')).map((part) => {
     const [, id, heading] = /^<h\d id="([^"]*)">(.*?) <a class="here"/s.exec(part);
-    return [`${page}#${id}`, title, plain(heading), plain(part.slice(part.indexOf('</h') + 5).replace(/<\/(?:td|th|p|li|pre)>/g, ' ')).replace(/\s+/g, ' ').trim()];
+    const text = plain(part.slice(part.indexOf('</h') + 5).replace(/<\/(?:td|th|p|li|pre)>/g, ' ')).replace(/\s+/g, ' ').trim();
+    return { page, id, title, heading: plain(heading), text, section, weight };
   });
+}
+
+/** The links of one navigation section, as seen from the given page. */
+function linksOf(section, from) {
+  const link = (page, text) => `<a href="${posix.relative(posix.dirname(from), page)}"${page === from ? ' aria-current="page"' : ''}>${escape(text)}</a>`;
+  return `<ul>\n${Object.entries(section.pages).map(([path, text]) => `<li>${link(pageOf(path), text)}</li>`).join('\n')}\n</ul>`;
+}
+
+const fill = (template, values) => readFileSync(join(here, template), 'utf8').replace(/\{\{(\w+)\}\}/g, (_, name) => values[name]);
+
+/** The landing page shows the README's first two shell blocks, which an acceptance test runs. */
+function landingPage() {
+  const blocks = pages.get('README.md').html.match(/<pre><code class="language-sh">.*?<\/pre>/gs).slice(0, 2);
+  const html = fill('landing.html', {
+    quickStart: `<p>Start a broker:</p>${blocks[0]}<p>Publish a message and read it back:</p>${blocks[1]}`.replace(/ +# .*/g, ''),
+    sections: navigation.map((one) => `<div><h2>${one.title}</h2><p>${one.description}</p>${linksOf(one, 'index.html')}</div>`).join('\n'),
+  });
+  for (const [, href] of html.matchAll(/href="([^"]*)"/g)) {
+    if (![...pages.values()].some(({ page }) => page === href)) throw new Error(`the landing page links to ${href}, which is not a page`);
+  }
+  return { page: 'index.html', title: 'Streams and work queues', html, layout: 'landing' };
 }
 
 while (waiting.length > 0) {
@@ -101,22 +128,15 @@ while (waiting.length > 0) {
 const dead = links.filter(({ path, anchor }) => !pages.get(path)?.sections.some((one) => one.id === anchor));
 if (dead.length) throw new Error(`no such headings:\n${dead.map(({ from, path, anchor }) => `  ${from}: ${path}#${anchor}`).join('\n')}`);
 
-// The menu is the list of pages that the README ends with.
-const more = pages.get('README.md').html.split('id="more"')[1] ?? '';
-const menu = [...more.matchAll(/<a href="(?!#)([^"]*)">(.*?)<\/a>/g)].map(([, href, text]) => ({ href, text }));
-if (made.size) menu.splice(menu.findIndex(({ href }) => href === 'docs/rest-api.html') + 1, 0, { href: 'docs/calls.html', text: 'REST calls' });
-
 rmSync(out, { recursive: true, force: true });
 const write = (path, text) => {
   mkdirSync(dirname(join(out, path)), { recursive: true });
   writeFileSync(join(out, path), text);
 };
-const frame = readFileSync(join(here, 'page.html'), 'utf8');
-for (const { page, title, html } of pages.values()) {
+for (const { page, title, html, layout = 'document' } of [landingPage(), ...pages.values()]) {
   const top = posix.relative(posix.dirname(page), '.') || '.';
-  const entries = [{ href: 'index.html', text: 'Start' }, ...menu].map(({ href, text }) => `<li><a href="${top}/${href}"${href === page ? ' aria-current="page"' : ''}>${text}</a></li>`).join('\n');
-  const values = { title: escape(title), top, menu: entries, content: html };
-  write(page, frame.replace(/\{\{(\w+)\}\}/g, (_, name) => values[name]));
+  const menu = navigation.map((section) => `<p>${section.title}</p>\n${linksOf(section, page)}`).join('\n');
+  write(page, fill('page.html', { title: escape(title), top, menu, layout, content: html }));
 }
 
 for (const file of files) {
@@ -128,6 +148,6 @@ for (const file of files) {
 }
 
 // A script and not JSON: pages opened from a folder may not fetch.
-write('search-index.js', `window.searchIndex = ${JSON.stringify([...pages.values()].flatMap(entriesOf))};\n`);
-for (const name of ['page.css', 'page.js']) copyFileSync(join(here, name), join(out, name));
+write('search-index.js', `window.searchIndex = ${JSON.stringify([...pages].flatMap(entriesOf))};\n`);
+for (const name of ['page.css', 'page.js', 'search.js']) copyFileSync(join(here, name), join(out, name));
 console.log(`${pages.size} pages in ${relative(process.cwd(), out) || '.'}`);
