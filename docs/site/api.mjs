@@ -24,8 +24,8 @@ function documentOf({ path, method, call }) {
 }
 
 export const apiDocument = (description) => [
-  '# REST calls',
-  `${description.info.description} Also as [OpenAPI](openapi.json), and as a [collection for Postman](goqueue.postman_collection.json) with the variables \`server\` and \`key\`.`,
+  '# REST endpoints',
+  `${description.info.description} This reference is also available as an [OpenAPI document](openapi.json) and as a [Postman collection](goqueue.postman_collection.json) with the variables \`server\` and \`key\`.`,
   ...inTags(description).flatMap(({ name, calls }) => [`## ${name}`, ...calls.map(documentOf)]),
 ].join('\n\n');
 

@@ -8,12 +8,12 @@ sample_of() { # name, jq path into the last result
   value=$(jq -e "$2" "$scratch/result.json") && sample "$1" "$value"
 }
 load() { bench "$@" >"$scratch/result.json" || { note "  failed: $(tail -n 2 "$scratch/errors")"; return 1; }; }
-repeated() {
+repeated() { # A measurement that fails is reported, and does not stop the others.
   local round
-  for ((round = 0; round < repeats; round++)); do "$@" || return 1; done
+  for ((round = 0; round < repeats; round++)); do "$@" || { failed+=("$*"); return 0; }; done
 }
 
-headline() { # A step that fails does not stop the others.
+headline() {
   local step seconds=${BENCH_SECONDS:-6} warm_up=${BENCH_WARM_UP:-10}
   fact seconds "$seconds" && fact warm-up "$warm_up"
   for step in rounds one_node three_nodes failover; do
@@ -48,20 +48,18 @@ headline_failover() { repeated failover leader && repeated failover controller; 
 
 # The load is open loop, so the highest latency is the time for which the killed node's partition accepted no writes.
 failover() { # leader (a node that is not the controller) or controller
-  local controller victim process publisher published=0
+  local victim process publisher published=0
   fresh_cluster && topic '{"name":"failover","partitions":3}' || return 1
-  bench produce --topic failover --rate 500 --linger 0 --warm-up 2s --duration 5s >"$scratch/result.json" &
+  "$bin/goqueue" --server "$GOQUEUE_GRPC" -o json cluster info >"$scratch/cluster.json" || return 1
+  victim=$(curl -fsS "http://$GOQUEUE_HTTP/v1/admin/partitions?topic=failover" | jq -r --slurpfile cluster "$scratch/cluster.json" --arg kind "$1" \
+    'first(.partitions[].leader | select((. == $cluster[0].controller) == ($kind == "controller")))')
+  process=$(head -n 1 "$scratch/three.json" | jq -r --arg victim "$victim" '.nodes[] | select(.node == $victim).process')
+  [ -n "$process" ] || { note "  no $1 leads a partition"; return 1; }
+  load produce --topic failover --rate 500 --linger 0 --warm-up 2s --duration 5s &
   publisher=$!
   while ((published < 1250)) && kill -0 $publisher 2>/dev/null; do sleep 0.3 && published=$(ends failover 3); done
-  "$bin/goqueue" --server "$GOQUEUE_GRPC" -o json cluster info >"$scratch/cluster.json"
-  controller=$(jq -r .controller "$scratch/cluster.json")
-  victim=$(curl -fsS "http://$GOQUEUE_HTTP/v1/admin/partitions?topic=failover" |
-    jq -r --arg controller "$controller" --arg kind "$1" 'first(.partitions[].leader | select((. == $controller) == ($kind == "controller")))')
-  process=$(head -n 1 "$scratch/three.json" | jq -r --arg victim "$victim" '.nodes[] | select(.node == $victim).process')
-  published=$(ends failover 3)
-  [ -z "$process" ] || kill -KILL "$process"
-  wait $publisher || { note "  failed: $(tail -n 2 "$scratch/errors")"; return 1; }
-  [ -n "$process" ] || { note "  no $1 led a partition"; return 1; }
+  kill -KILL "$process"
+  wait $publisher || return 1
   ((published < 3000)) || { note "  the node was killed too late: $published of 3500 messages were already published"; return 1; }
   fact engine "$(jq -r .quorum.engine "$scratch/cluster.json")" && sample_of "failover.$1" .latencyMs.max
 }
