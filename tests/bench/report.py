@@ -144,7 +144,8 @@ class Report:
         lines = []
         if self.has("publish.one", "publish.three"):
             lines.append(
-                f"- With an fsync before every acknowledgement, one node accepts {self.median('publish.one')} messages of 1 KiB per second.\n"
+                "- With an fsync before every acknowledgement, "
+                f"one node accepts {self.median('publish.one')} messages of 1 KiB per second.\n"
                 f"  Three replicating nodes accept {self.median('publish.three')}. "
                 f"The nodes and the client share {self.facts['cores']} cores and one disk."
             )
