@@ -46,6 +46,7 @@ async function look() {
 
 input.addEventListener('input', look);
 found.addEventListener('click', (event) => { if (event.target.closest('a')) found.hidden = true; });
+document.addEventListener('click', (event) => { if (!event.target.closest('#found, #search')) found.hidden = true; });
 document.addEventListener('keydown', (event) => {
   if (event.key === '/' && document.activeElement !== input) { event.preventDefault(); input.focus(); }
   if (event.key === 'Enter' && event.target === input && !found.hidden) found.querySelector('a')?.click();

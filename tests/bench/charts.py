@@ -2,8 +2,8 @@
 from dataclasses import dataclass
 from html import escape
 
-WIDTH = 760
-LABEL_WIDTH = 300
+WIDTH = 780
+LABEL_WIDTH = 320
 BAR_WIDTH = 370
 ROW_HEIGHT = 32
 TOP = 48
