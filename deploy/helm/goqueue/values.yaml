@@ -1,31 +1,35 @@
-# Values of the chart; docs/deployment.md says how to install, upgrade, grow and shrink with it.
+# docs/deployment.md describes how to install, upgrade and scale a release.
 
-# Nodes. Three keep every acknowledged message through the loss of one; 1 is for trying. Two are refused: neither could be spared.
+# Number of nodes. With 3, no acknowledged message is lost when one node fails. Use 1 for evaluation only.
+# The chart rejects 2, because a cluster of two nodes tolerates no failure.
 replicas: 3
 
 image:
   repository: goqueue
   tag: ""         # empty: the chart's appVersion
-  digest: ""      # sha256:..., which wins over the tag
+  digest: ""      # sha256:..., overrides the tag
   pullPolicy: IfNotPresent
   pullSecrets: []
 
 storage:
   size: 20Gi
-  storageClass: null   # null: the cluster's default; "": no class, for volumes made by hand
+  storageClass: null   # null: the cluster's default; "": no class, for manually provisioned volumes
 
-# Request and limit are the same memory, so that the node is never killed for memory that others lent it. No limit on processors: throttling looks like a dead node.
+# The memory request equals the limit, so that the pod is not evicted under memory pressure.
+# There is no CPU limit, because the other nodes can mistake a throttled node for a failed one.
 resources:
   memory: 2Gi
   cpu: "1"
 
-# Options of goqueue-server, as in its configuration file (docs/configuration.md). A wrong key or value stops the start and names itself.
+# Options of goqueue-server, as in its configuration file (docs/configuration.md). The server does not start with an unknown key
+# or an invalid value, and its log names the option. Set kafka-port here to enable and expose the Kafka listener.
+# The chart reads the ports, the TLS options and auth.enabled from here, so give these options literal values, not ${NAME}.
 config: {}
 
-# Variables for ${NAME} in config, for what belongs into a secret.
+# Environment variables of the container. `config` can refer to them as ${NAME}, for example to read a value from a Secret.
 env: []
 
-# Certificates for what nodes say to each other: a secret with tls.crt, tls.key and ca.crt. See docs/cluster.md.
+# Mutual TLS between nodes: a Secret with tls.crt, tls.key and ca.crt. See docs/security.md.
 peerTls:
   secretName: ""
 
@@ -35,7 +39,9 @@ peerTls:
 peerAuth:
   secretName: ""
 
-# TLS for clients: a secret with tls.crt, tls.key and ca.crt. The certificate is for NAME.NAMESPACE.svc and *.NAME-nodes.NAMESPACE.svc, where NAME is that of the services. Metrics stay without TLS, behind the NetworkPolicy.
+# TLS for clients: a Secret with tls.crt, tls.key and ca.crt. The certificate must cover NAME.NAMESPACE.svc and
+# *.NAME-nodes.NAMESPACE.svc, where NAME is the name of the client Service, and *.DOMAIN if external.domain is set.
+# The metrics port uses TLS only if config.metrics-tls.certificate is "shared".
 tls:
   secretName: ""
   # With config.tls.client-certificates=required: a Secret with the client certificate (tls.crt, tls.key) of the preStop hook and the
@@ -51,7 +57,7 @@ external:
   annotations: {}    # for every LoadBalancer Service
   sourceRanges: []   # CIDR blocks that may connect; empty: all
 
-# Who may reach the nodes from inside the cluster: selectors of a NetworkPolicy. Empty: pods of the same namespace.
+# The pods that may reach the client ports, as the `from` list of a NetworkPolicy. Empty: all pods in the release's namespace.
 access:
   networkPolicy: true
   from: []
@@ -61,11 +67,12 @@ metrics:
   # With authentication: a Secret whose entry "key" is an API key that may describe the cluster. If this is empty and serviceMonitor is
   # true, the chart sets auth.open-metrics, and every pod that can reach the metrics port can read the metrics.
   keySecretName: ""
-  rules: false            # likewise: alerts as a PrometheusRule
-  dashboards: false       # config maps with the label that Grafana's sidecar looks for
-  labels: {}              # for all three, to match what the operator selects
+  rules: false            # alert rules as a PrometheusRule; needs the Prometheus operator
+  dashboards: false       # ConfigMaps with the label that Grafana's sidecar selects
+  labels: {}              # added to these three resources, to match the operator's selectors
 
-# A rack is where copies must not meet. The zone of a node does not reach its pods in every version of Kubernetes: name it here when one release runs per zone.
+# The broker places the replicas of a partition in different racks. Not every Kubernetes version exposes a node's zone to its pods,
+# so set the zone here if you run one release per zone.
 rack: ""
 
 nodeSelector: {}
@@ -73,8 +80,8 @@ tolerations: []
 podAnnotations: {}
 podLabels: {}
 
-# Seconds in which a node waits until the others can do without it, hands its work over and stops.
+# The time that a node has to wait for the other replicas to catch up, transfer its partition leadership and stop.
 terminationGracePeriodSeconds: 120
 
-# Pods with a lower number keep their version: a canary.
+# For a canary upgrade: pods with a lower ordinal keep their current version.
 updatePartition: 0

@@ -165,8 +165,10 @@ internal sealed class ClusterComposition(DataDirectoryClaim claim, ServerOptions
         string told = OptionCatalog.NameOf(wanted);
         throw new StartRefusedException(
             ExitCodes.DataDirectoryRefused,
-            $"the metadata quorum of cluster {record.Genesis.ClusterId} runs the engine {has}, and this node was told metadata.engine={told}. Start it with metadata.engine={has}; " +
-            $"or, to change the cluster, stop all of its nodes and run 'goqueue cluster convert-metadata --to {told} DIR' with the data directory of each. Nothing was changed.");
+            $"the metadata quorum of cluster {record.Genesis.ClusterId} uses the engine {has}, but this node is configured with " +
+            $"metadata.engine={told}. Start the node with metadata.engine={has}. " +
+            $"To change the engine, stop all nodes and run 'goqueue cluster convert-metadata --to {told} DIR' " +
+            "on each node's data directory. Nothing was changed.");
     }
 
     /// <summary>How others know to reach this node: as it says, or as it was found, or as it stands in the genesis.</summary>

@@ -6,7 +6,7 @@ internal static partial class Log
     [LoggerMessage(1200, LogLevel.Information, "{Name} resolves to {Targets}")]
     public static partial void NameResolved(ILogger log, string name, string targets);
 
-    [LoggerMessage(1201, LogLevel.Debug, "Nobody answers at {Target}: {Problem}")]
+    [LoggerMessage(1201, LogLevel.Debug, "No node responds at {Target}: {Problem}")]
     public static partial void NobodyThere(ILogger log, string target, string problem);
 
     [LoggerMessage(1202, LogLevel.Warning, "Security warning: {Warning}")]

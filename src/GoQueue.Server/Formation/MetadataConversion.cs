@@ -23,13 +23,13 @@ internal static class MetadataConversion
         int wanted = Array.FindIndex(engines, each => OptionCatalog.NameOf(each) == name);
         if (wanted < 0)
         {
-            throw Refused(ExitCodes.BadConfiguration, $"'{engine}' is no engine of the metadata quorum: allowed is {string.Join(", ", engines.Select(OptionCatalog.NameOf))}");
+            throw Refused(ExitCodes.BadConfiguration, $"'{engine}' is not a metadata engine; the engines are {string.Join(", ", engines.Select(OptionCatalog.NameOf))}");
         }
 
         string path = Path.GetFullPath(dataDirectory);
         if (!File.Exists(Path.Combine(path, DataDirectoryClaim.LockName)))
         {
-            throw Refused(ExitCodes.DataDirectoryRefused, $"{path} is no data directory of a node; give the one that the node is started with");
+            throw Refused(ExitCodes.DataDirectoryRefused, $"{path} is not a node's data directory; give the directory of the node's --data option");
         }
 
         try
@@ -40,7 +40,7 @@ internal static class MetadataConversion
         }
         catch (DirectoryInUseException)
         {
-            throw Refused(ExitCodes.DataDirectoryRefused, $"a node runs in {path}: stop all nodes of the cluster first");
+            throw Refused(ExitCodes.DataDirectoryRefused, $"a running node is using {path}; stop all nodes of the cluster first");
         }
         catch (MetadataLogUnusableException damaged)
         {
@@ -48,7 +48,7 @@ internal static class MetadataConversion
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            throw Refused(ExitCodes.DataDirectoryRefused, $"{path} cannot be changed: {failure.Message}");
+            throw Refused(ExitCodes.DataDirectoryRefused, $"cannot modify {path}: {failure.Message}");
         }
     }
 
@@ -56,17 +56,20 @@ internal static class MetadataConversion
     {
         if (file.Load() is not { IsDecided: true } record)
         {
-            throw Refused(ExitCodes.DataDirectoryRefused, $"no cluster has formed in {path} yet: start the node with metadata.engine={OptionCatalog.NameOf(to)}, or, if its data is of a first version, start and stop it once before");
+            throw Refused(ExitCodes.DataDirectoryRefused, $"no cluster has formed in {path} yet. Start the node with " +
+                $"metadata.engine={OptionCatalog.NameOf(to)}. If the data is from the first release, start and stop the node once, then convert it.");
         }
 
         if (record.Genesis.Engine == to)
         {
-            return $"{path} has the engine {OptionCatalog.NameOf(to)} already";
+            return $"{path} already uses the engine {OptionCatalog.NameOf(to)}";
         }
 
         string from = OptionCatalog.NameOf(record.Genesis.Engine);
         file.Save(record with { Genesis = record.Genesis with { Engine = to } });
-        return $"{path}: the metadata engine was {from} and is {OptionCatalog.NameOf(to)} now. Convert every node of cluster {record.Genesis.ClusterId}, then start them; metadata.engine has to say {OptionCatalog.NameOf(to)} too where it is set";
+        return $"{path}: changed the metadata engine from {from} to {OptionCatalog.NameOf(to)}. " +
+            $"Convert every node of cluster {record.Genesis.ClusterId} before you start any of them. " +
+            $"If metadata.engine is configured, set it to {OptionCatalog.NameOf(to)}.";
     }
 
     private static StartRefusedException Refused(int exitCode, string message) => new(exitCode, message);

@@ -165,8 +165,8 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
 
         payload.Release();
         return ValueTask.FromResult<Result<SharedBuffer>>(length > PeerLimits.MaxPayload(channel)
-            ? new Error(ErrorCode.MessageTooLarge, $"a request of {length} bytes to {to}: channel {channel} allows {PeerLimits.MaxPayload(channel)}")
-            : new Error(ErrorCode.Unreachable, $"there is no link from {Self} to {to}"));
+            ? new Error(ErrorCode.MessageTooLarge, $"a request of {length} bytes to {to} exceeds the limit of channel {channel}, {PeerLimits.MaxPayload(channel)}")
+            : new Error(ErrorCode.Unreachable, $"node {Self} is not connected to node {to}"));
     }
 
     private async ValueTask<Result<SharedBuffer>> CountedAsync(PeerMetrics metrics, PeerChannel channel, int length, ValueTask<Result<SharedBuffer>> call)

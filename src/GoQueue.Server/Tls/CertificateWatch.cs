@@ -19,7 +19,7 @@ internal sealed class CertificateWatch(ServerOptions options, IMeterFactory mete
     /// <summary>Why a new certificate must not take the place of another: nobody would accept it now.</summary>
     public static string? FlawNow(TlsCredentials credentials) =>
         credentials.Expires <= DateTimeOffset.UtcNow ? $"the certificate expired at {credentials.Expires:u}"
-        : credentials.Begins > DateTimeOffset.UtcNow ? $"the certificate is valid from {credentials.Begins:u} only"
+        : credentials.Begins > DateTimeOffset.UtcNow ? $"the certificate is not valid before {credentials.Begins:u}"
         : null;
 
     public Task StartAsync(CancellationToken cancellationToken)
@@ -46,10 +46,10 @@ internal sealed class CertificateWatch(ServerOptions options, IMeterFactory mete
         Meter meter = meters.Create("GoQueue.Tls");
         meter.CreateObservableGauge(
             "goqueue.tls.certificate.expiration.timestamp", () => sources.Select(static source => Of(source, source.Current.Expires.ToUnixTimeSeconds())), "s",
-            "When the certificate in use expires, seconds since 1970, by the section of the options that names it.");
+            "Expiry time of the certificate in use, in seconds since 1970, by configuration section.");
         meter.CreateObservableGauge(
             "goqueue.tls.certificate.refused", () => sources.Select(static source => Of(source, source.Problem is null ? 0 : 1)), null,
-            "1 while the files of a certificate hold what cannot be used, and the node goes on with the one it has.");
+            "1 if the certificate files cannot be reloaded and the node keeps its current certificate.");
         looking = time.CreateTimer(_ => Look(), null, LookEvery, LookEvery);
         return Task.CompletedTask;
     }
@@ -72,20 +72,20 @@ internal sealed class CertificateWatch(ServerOptions options, IMeterFactory mete
             DateTimeOffset expires = source.Current.Expires;
             if (source.FindOpenKey() is { } open)
             {
-                yield return $"every user of this machine can read the key of {source.Section}: chmod o-r {open}";
+                yield return $"the {source.Section} private key is readable by all local users; run chmod o-r {open}";
             }
 
             if (source.Problem is { } problem)
             {
-                yield return $"the new files of {source.Section} cannot be used, and the certificate in use expires {expires:u}: {problem}";
+                yield return $"the new {source.Section} files cannot be used, and the certificate in use expires at {expires:u}: {problem}";
             }
             else if (expires <= time.GetUtcNow())
             {
-                yield return $"the certificate of {source.Section} expired at {expires:u}: replace its files";
+                yield return $"the {source.Section} certificate expired at {expires:u}; replace its files";
             }
             else if (expires - time.GetUtcNow() < Soon)
             {
-                yield return $"the certificate of {source.Section} expires in {DaysLeft(source)} days, {expires:u}: replace its files";
+                yield return $"the {source.Section} certificate expires in {DaysLeft(source)} days, at {expires:u}; replace its files";
             }
         }
     }

@@ -24,7 +24,7 @@ internal static class ClientDoor
 
         if (context.Features.Get<ITlsConnectionFeature>() is null)
         {
-            return RefuseAsync(context, listener, ErrorCode.MalformedRequest, "this port speaks TLS only: write https:// instead of http://");
+            return RefuseAsync(context, listener, ErrorCode.MalformedRequest, "this port requires TLS; use https:// instead of http://");
         }
 
         ClientCertificateCheck? check = context.Features.Get<ClientCertificateCheck>();
@@ -36,7 +36,7 @@ internal static class ClientDoor
         context.Connection.ClientCertificate = null; // nobody behind this takes it for one that was accepted
         return listener.Kind != ListenerKind.Metrics && Health.Any(path => context.Request.Path.StartsWithSegments(path, StringComparison.Ordinal))
             ? next(context)
-            : RefuseAsync(context, listener, ErrorCode.Unauthenticated, $"this node asks for a client certificate of tls.client-ca: {check?.Flaw ?? "none was checked"}");
+            : RefuseAsync(context, listener, ErrorCode.Unauthenticated, $"this node requires a client certificate issued by tls.client-ca: {check?.Flaw ?? "no certificate was verified"}");
     }
 
     private static Task RefuseAsync(HttpContext context, ListenerMark listener, ErrorCode code, string why)

@@ -30,7 +30,7 @@ internal sealed class TlsCredentials(KeyPair pair, Authorities? authorities)
     /// <param name="chain">What came with it.</param>
     /// <param name="use">What it has to be meant for; null for anything.</param>
     public string? FlawOf(X509Certificate? shown, X509Chain? chain, CertificateUse? use = null) =>
-        shown is not X509Certificate2 certificate ? "no certificate was shown"
-        : authorities is null ? "there is no authority to check it against"
+        shown is not X509Certificate2 certificate ? "no certificate was presented"
+        : authorities is null ? "no CA is configured to verify the certificate"
         : authorities.FlawOf(certificate, chain?.ChainElements.Select(static element => element.Certificate) ?? [], use);
 }

@@ -30,7 +30,7 @@ public sealed class MetadataConversionTests : IDisposable
     {
         new FormationFile(directory).Save(Formed);
 
-        Assert.Contains("was builtin and is dotnext now", MetadataConversion.Run(folder.Path, " DotNext "), StringComparison.Ordinal);
+        Assert.Contains("from builtin to dotnext", MetadataConversion.Run(folder.Path, " DotNext "), StringComparison.Ordinal);
         Assert.Equal(Formed with { Genesis = Formed.Genesis with { Engine = MetadataEngine.DotNext } }, new FormationFile(directory).Load());
         Assert.Contains("already", MetadataConversion.Run(folder.Path, "dotnext"), StringComparison.Ordinal);
 
@@ -44,8 +44,8 @@ public sealed class MetadataConversionTests : IDisposable
         Assert.Contains("no cluster has formed", Refused(folder.Path, "dotnext"), StringComparison.Ordinal);
         new FormationFile(directory).Save(Formed with { Stage = FormationStage.Accepted });
         Assert.Contains("no cluster has formed", Refused(folder.Path, "dotnext"), StringComparison.Ordinal);
-        Assert.Contains("allowed is builtin, dotnext", Refused(folder.Path, "raft"), StringComparison.Ordinal);
-        Assert.Contains("no data directory", Refused(Path.Combine(folder.Path, "elsewhere"), "dotnext"), StringComparison.Ordinal);
+        Assert.Contains("the engines are builtin, dotnext", Refused(folder.Path, "raft"), StringComparison.Ordinal);
+        Assert.Contains("not a node's data directory", Refused(Path.Combine(folder.Path, "elsewhere"), "dotnext"), StringComparison.Ordinal);
         Assert.False(Directory.Exists(Path.Combine(folder.Path, "elsewhere")));
         using (directory.Lock("node.lock"))
         {

@@ -17,12 +17,12 @@ public sealed class PeerStrangerTests
 
     public static TheoryData<string, string> Protocols => new()
     {
-        { "GET / HTTP/1.1\r\nhost: x\r\n\r\n", "it speaks HTTP" },
-        { "POST /v1/topics HTTP/1.1\r\n", "it speaks HTTP" },
-        { "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "it speaks HTTP/2 (gRPC)" },
-        { "\u0016\u0003\u0001\u0002\u0000\u0001\u0000\u0001", "it speaks TLS" },
-        { "\u0000\u0000\u0000\u0012\u0000\u0003", "does not speak the peer protocol" },
-        { "GQPR\u0000\u0001\u0000\u0001\u007F\u0000\u0000\u0000\u0000\u0000\u0000\u0000", "a greeting of more than" },
+        { "GET / HTTP/1.1\r\nhost: x\r\n\r\n", "uses HTTP" },
+        { "POST /v1/topics HTTP/1.1\r\n", "uses HTTP" },
+        { "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "uses HTTP/2 (gRPC)" },
+        { "\u0016\u0003\u0001\u0002\u0000\u0001\u0000\u0001", "uses TLS" },
+        { "\u0000\u0000\u0000\u0012\u0000\u0003", "does not use the peer protocol" },
+        { "GQPR\u0000\u0001\u0000\u0001\u007F\u0000\u0000\u0000\u0000\u0000\u0000\u0000", "the handshake message exceeds the limit" },
     };
 
     [Theory]
@@ -45,21 +45,21 @@ public sealed class PeerStrangerTests
         PeerTransport node = await nodes.StartAsync("a");
         using Socket caller = await ConnectAsync(node);
         await EndsAsync(caller);
-        Assert.Single(nodes.Log.About("it said nothing that makes sense within 2 s"));
+        Assert.Single(nodes.Log.About("the handshake did not complete within 2 s"));
     }
 
     [Theory]
-    [InlineData(3, 9, "it speaks versions 3 to 9")]
-    [InlineData(1, 1, "it speaks version 1")]
-    [InlineData(0, 1, "it speaks versions 0 to 1")]
-    [InlineData(9, 3, "it speaks versions 9 to 3")]
+    [InlineData(3, 9, "the caller supports versions 3 to 9")]
+    [InlineData(1, 1, "the caller supports version 1")]
+    [InlineData(0, 1, "the caller supports versions 0 to 1")]
+    [InlineData(9, 3, "the caller supports versions 9 to 3")]
     public async Task Versions_that_do_not_meet_ours_are_refused_in_words_on_both_sides(int lowest, int highest, string words)
     {
         await using PeerNodes nodes = new();
         PeerTransport node = await nodes.StartAsync("a");
         Welcome answer = await GreetAsync(node, Greeting.Write(new Hello((ushort)lowest, (ushort)highest, HelloPurpose.Link, PeerChannel.Control, 1, Stranger, node.Self)));
         Assert.Equal(RefusalReason.VersionNotSupported, answer.Reason);
-        Assert.Contains($"{words} of the peer protocol, this node version 2; upgrade the older of the two", answer.Detail, StringComparison.Ordinal);
+        Assert.Contains($"{words} of the peer protocol, and the listener supports version 2; upgrade the older node", answer.Detail, StringComparison.Ordinal);
         Assert.Single(nodes.Log.About(words));
     }
 
@@ -88,7 +88,7 @@ public sealed class PeerStrangerTests
         Task<Result<PeerIdentity>> asked = node.ProbeAsync("127.0.0.1", ((IPEndPoint)old.LocalEndPoint!).Port, CancellationToken.None);
         using Socket taken = await old.AcceptAsync();
         await taken.SendAsync(Convert.FromHexString("47515052" + "0001" + "0000" + "0000002D" + "0A76A612" + Identity));
-        Assert.Contains("it chose version 1 of the peer protocol, this node offered version 2", (await asked).Error.Detail, StringComparison.Ordinal);
+        Assert.Contains("chose version 1 of the peer protocol, but this node offered version 2", (await asked).Error.Detail, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -143,8 +143,8 @@ public sealed class PeerStrangerTests
         PeerTransport a = await nodes.StartAsync("a");
         PeerTransport b = await nodes.StartAsync("b");
         b.SetPeers([PeerNodes.AddressOf(a, "c"), PeerNodes.AddressOf(b, "a")]);
-        await Eventually.TrueAsync(() => nodes.Log.About("this is node a, and node c was called").Length >= 2, "the wrong node is named");
-        await Eventually.TrueAsync(() => nodes.Log.About("and node a was called").Length >= 2, "its own address under another name is named");
+        await Eventually.TrueAsync(() => nodes.Log.About("expected node c, but the address belongs to node a").Length >= 2, "the wrong node is named");
+        await Eventually.TrueAsync(() => nodes.Log.About("expected node a, but").Length >= 2, "its own address under another name is named");
     }
 
     [Fact]
@@ -186,7 +186,7 @@ public sealed class PeerStrangerTests
         }
 
         await EndsAsync(caller);
-        Assert.Equal(kind == 1 ? 0 : 1, nodes.Log.About("broke the protocol").Length);
+        Assert.Equal(kind == 1 ? 0 : 1, nodes.Log.About("violated the protocol").Length);
         await StillWorksAsync(nodes, node);
     }
 

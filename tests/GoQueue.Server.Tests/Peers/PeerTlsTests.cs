@@ -65,7 +65,7 @@ public sealed class PeerTlsTests : IDisposable
         secured.SetPeers([PeerNodes.AddressOf(plain)]);
         plain.SetPeers([PeerNodes.AddressOf(secured)]);
         await Eventually.TrueAsync(() => fromSecured(plain.Self) == PeerLinkState.Silent && fromPlain(secured.Self) == PeerLinkState.Silent, "neither gets a link");
-        await Eventually.TrueAsync(() => nodes.Log.About("it speaks TLS").Length > 0, "the log of the plain one says why");
+        await Eventually.TrueAsync(() => nodes.Log.About("uses TLS").Length > 0, "the log of the plain one says why");
     }
 
     [Fact]
@@ -98,14 +98,14 @@ public sealed class PeerTlsTests : IDisposable
         tls.Source.Look(log);
         tls.Source.Look(log);
         Assert.NotNull(tls.Source.Problem);
-        Assert.Single(log.About("goes on with the certificate it has"));
+        Assert.Single(log.About("keeps the current certificate"));
 
         File.Delete(mounted);
         Directory.CreateSymbolicLink(mounted, "second");
         tls.Source.Look(log);
         tls.Source.Look(log);
         Assert.Null(tls.Source.Problem);
-        Assert.Single(log.About("is in use for new connections"));
+        Assert.Single(log.About("Reloaded the certificate"));
         await using PeerNodes nodes = new();
         PeerTransport a = await nodes.StartAsync("a", tls: tls);
         PeerTransport b = await nodes.StartAsync("b", tls: TlsOf(renewed, renewed, "b"));
@@ -151,7 +151,7 @@ public sealed class PeerTlsTests : IDisposable
             Assert.Equal(0, received);
         }
 
-        await Eventually.TrueAsync(() => nodes.Log.About("no certificate was shown").Length > 0 && nodes.Log.About("does not lead to a trusted authority").Length > 0, "the log says why");
+        await Eventually.TrueAsync(() => nodes.Log.About("no certificate was presented").Length > 0 && nodes.Log.About("does not lead to a trusted authority").Length > 0, "the log says why");
     }
 
     private string Secret(TestAuthority authority, string name)

@@ -55,8 +55,8 @@ public sealed class ClientTlsTests : IDisposable
         TlsFiles trusting = new() { Authority = authority.File };
         using TestAuthority stranger = new(folder.Path, "stranger");
         Assert.Contains("does not lead to a trusted authority; it was issued by 'CN=ca'", await RefusalAsync(secured, "https://localhost", new TlsFiles { Authority = stranger.File }), StringComparison.Ordinal);
-        Assert.Contains("speaks TLS only: write https://", await RefusalAsync(secured, "http://localhost", null), StringComparison.Ordinal);
-        Assert.Contains("no certificate was shown", await RefusalAsync(secured, "https://localhost", trusting), StringComparison.Ordinal);
+        Assert.Contains("requires TLS; use https://", await RefusalAsync(secured, "http://localhost", null), StringComparison.Ordinal);
+        Assert.Contains("no certificate was presented", await RefusalAsync(secured, "https://localhost", trusting), StringComparison.Ordinal);
 
         await using TestNode nameless = await StartAsync(Nameless("elsewhere.example"));
         Assert.Contains("is for elsewhere.example", await RefusalAsync(nameless, "https://localhost", trusting), StringComparison.Ordinal);

@@ -65,12 +65,12 @@ public sealed class ListenerTlsTests : IDisposable
         {
             string refusal = await SayAsync(listener, "GET /health HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n");
             Assert.StartsWith("HTTP/1.1 400", refusal, StringComparison.Ordinal);
-            Assert.Contains("write https://", refusal, StringComparison.Ordinal);
+            Assert.Contains("use https://", refusal, StringComparison.Ordinal);
         }
 
         using HttpClient plain = new();
         using HttpResponseMessage answer = await plain.SendAsync(HealthCall(node, "http"));
-        Assert.Contains("write https://", answer.Headers.GetValues("grpc-message").Single(), StringComparison.Ordinal);
+        Assert.Contains("use https://", answer.Headers.GetValues("grpc-message").Single(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -130,7 +130,7 @@ public sealed class ListenerTlsTests : IDisposable
             {
                 Assert.Null(await RefusalAsync(address, good));
                 Assert.Contains("does not lead to a trusted authority", await RefusalAsync(address, foreign), StringComparison.Ordinal);
-                Assert.Equal(isRequired, (await RefusalAsync(address, null))?.Contains("no certificate was shown", StringComparison.Ordinal) ?? false);
+                Assert.Equal(isRequired, (await RefusalAsync(address, null))?.Contains("no certificate was presented", StringComparison.Ordinal) ?? false);
             }
 
             Assert.Null(await RefusalAsync($"https://{node.Host.Addresses.Http}/health", foreign)); // what watches a node often has no certificate

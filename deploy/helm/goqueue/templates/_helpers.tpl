@@ -5,7 +5,7 @@
 {{- $name | replace "." "-" | trunc 40 | trimAll "-" }}
 {{- end }}
 
-{{/* What pods are found by. It can never change: no version in it. */}}
+{{/* The selector of a StatefulSet is immutable, so it contains no version. */}}
 {{- define "goqueue.selector" -}}
 app.kubernetes.io/name: {{ .Chart.Name | quote }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}

@@ -8,7 +8,7 @@ metadata:
     {{- include "goqueue.labels" . | nindent 4 }}
     {{- with .Values.metrics.labels }}{{ toYaml . | nindent 4 }}{{ end }}
 spec:
-  jobLabel: app.kubernetes.io/name # the alerts look for the job "goqueue"
+  jobLabel: app.kubernetes.io/name # the alert rules select the job "goqueue"
   selector:
     matchLabels:
       {{- include "goqueue.selector" . | nindent 6 }}

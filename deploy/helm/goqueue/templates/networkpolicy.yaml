@@ -17,7 +17,7 @@ spec:
       from:
         - podSelector:
             matchLabels: {{- include "goqueue.selector" . | nindent 14 }}
-    - ports: [{ port: metrics }] # figures only, for a Prometheus that lives elsewhere
+    - ports: [{ port: metrics }] # open to all sources, because Prometheus usually runs in another namespace
     {{- if (.Values.external).domain }}
     - ports: [{ port: grpc }{{ $kafka }}] # a load balancer may hide the client's address; external.sourceRanges filters there
     {{- end }}

@@ -1,5 +1,5 @@
 {{- $server := include "goqueue.server" . | fromYaml -}}
-# For clients: any ready node.
+# The Service for clients. It routes to any ready node.
 apiVersion: v1
 kind: Service
 metadata:
@@ -14,7 +14,7 @@ spec:
     - { name: kafka, port: {{ . }}, targetPort: kafka }
     {{- end }}
 ---
-# Gives each node a name, from before it is ready: nodes find each other by it, and clients the leader of a partition.
+# Gives each pod a DNS name, even before the pod is ready. Nodes use these names to find each other, and clients to reach leaders.
 apiVersion: v1
 kind: Service
 metadata:

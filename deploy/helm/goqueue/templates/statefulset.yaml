@@ -26,7 +26,7 @@ spec:
         # expected-nodes matters only when the cluster forms. It is left out so that changing `replicas` restarts no pod.
         checksum/config: {{ omit (include "goqueue.config" . | fromYaml) "expected-nodes" | toYaml | sha256sum | quote }}
     spec:
-      enableServiceLinks: false # else a service called goqueue-http sets GOQUEUE_HTTP_PORT
+      enableServiceLinks: false # otherwise a Service named goqueue-http would set GOQUEUE_HTTP_PORT
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
       {{- with .Values.image.pullSecrets }}
@@ -66,7 +66,7 @@ spec:
             {{- range $port, $number := $server.ports }}
             - { name: {{ $port }}, containerPort: {{ $number }} }
             {{- end }}
-          # Both look at this node only: one that is down must not take the others out of service.
+          # The probes check only this node, so that one failed node does not take the other nodes out of service.
           startupProbe:
             httpGet: { path: /health, port: http{{ $scheme }} }
             periodSeconds: 5
@@ -82,7 +82,7 @@ spec:
             timeoutSeconds: 5
           lifecycle:
             preStop:
-              # Replicas that fell behind since this pod was ready have to catch up before it goes.
+              # Waits until the other nodes have a quorum and enough in-sync replicas without this pod.
               exec: { command: ["/opt/goqueue/goqueue", "cluster", "safe-to-stop", "--wait", "{{ sub .Values.terminationGracePeriodSeconds 45 }}s"] }
           resources:
             requests: { memory: {{ .Values.resources.memory | quote }}, cpu: {{ .Values.resources.cpu | quote }} }
@@ -125,7 +125,7 @@ spec:
         - name: peer-auth
           secret: { secretName: {{ . | quote }}, defaultMode: 0440 }
         {{- end }}
-  # Can never change, so nothing that a later version of the chart would write differently stands here.
+  # This field is immutable, so it contains nothing that changes with the chart version, such as labels.
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -76,7 +76,7 @@ internal sealed class PeerCall(PendingCalls owner, ulong correlation) : IValueTa
     {
         if (owner.TryTake(Correlation, out _))
         {
-            Complete(new Error(ErrorCode.Timeout, $"{owner.Peer} did not answer in time; it may have done what it was asked"));
+            Complete(new Error(ErrorCode.Timeout, $"{owner.Peer} did not respond in time; the request may have taken effect"));
         }
     }
 

@@ -112,7 +112,7 @@ internal sealed partial class PeerConnection : IAsyncDisposable
         if (calls.TryTake(call.Correlation, out _))
         {
             return ValueTask.FromResult<Result<SharedBuffer>>(endGiven != 0
-                ? new Error(ErrorCode.Unreachable, $"the link to {Peer.Node} just broke")
+                ? new Error(ErrorCode.Unreachable, $"the connection to {Peer.Node} was lost")
                 : new Error(ErrorCode.Overloaded, $"the {Channel} queue to {Peer.Node} is full"));
         }
 
@@ -268,12 +268,12 @@ internal sealed partial class PeerConnection : IAsyncDisposable
             if (Crc32C.Compute(payload.Span) != header.PayloadCrc)
             {
                 payload.Release();
-                return Violated("a payload fails its checksum");
+                return Violated("a payload has a wrong checksum");
             }
 
             if (!receiver.Receive(this, header, payload))
             {
-                return Violated($"a frame of type {header.Type} has no place here");
+                return Violated($"unexpected frame of type {header.Type}");
             }
         }
     }

@@ -20,12 +20,12 @@ internal sealed class PendingCalls(NodeId peer)
         {
             if (closed)
             {
-                return new Error(ErrorCode.Unreachable, $"the link to {Peer} just broke");
+                return new Error(ErrorCode.Unreachable, $"the connection to {Peer} was lost");
             }
 
             if (calls.Count >= PeerLimits.MaxCallsUnderWay)
             {
-                return new Error(ErrorCode.Overloaded, $"{calls.Count} calls to {Peer} wait for their reply already");
+                return new Error(ErrorCode.Overloaded, $"{calls.Count} requests to {Peer} are already in flight");
             }
 
             PeerCall call = new(this, ++last);
@@ -57,8 +57,8 @@ internal sealed class PendingCalls(NodeId peer)
         foreach (PeerCall call in rest)
         {
             call.Complete(call.HasLeft
-                ? new Error(ErrorCode.OutcomeUnknown, $"the link to {Peer} broke before it answered; it may have done what it was asked")
-                : new Error(ErrorCode.Unreachable, $"the link to {Peer} broke before the request was sent"));
+                ? new Error(ErrorCode.OutcomeUnknown, $"the connection to {Peer} was lost before the response; the request may have taken effect")
+                : new Error(ErrorCode.Unreachable, $"the connection to {Peer} was lost before the request was sent"));
         }
     }
 }

@@ -71,7 +71,7 @@ internal sealed class Dialer(PeerTransportOptions options, Func<PeerIdentity> se
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return Failed(DialResult.Unanswered, $"no answer within {options.HandshakeTimeout.TotalSeconds} s");
+            return Failed(DialResult.Unanswered, $"no response within {options.HandshakeTimeout.TotalSeconds} s");
         }
         finally
         {
@@ -96,7 +96,7 @@ internal sealed class Dialer(PeerTransportOptions options, Func<PeerIdentity> se
         if (heard.Greeting is not { } welcome)
         {
             return heard.Reason == RefusalReason.None
-                ? Failed(DialResult.Unanswered, "it hung up before it answered")
+                ? Failed(DialResult.Unanswered, "the remote side closed the connection before it responded")
                 : new DialOutcome(DialResult.Rejected, null, null, heard.Reason, heard.Problem);
         }
 
@@ -114,7 +114,7 @@ internal sealed class Dialer(PeerTransportOptions options, Func<PeerIdentity> se
         (RefusalReason Reason, string Detail) = Introductions.Judge(own, peer, isProbe: expected is null);
         if (Reason == RefusalReason.None && expected is { } name && name != peer.Node)
         {
-            (Reason, Detail) = (RefusalReason.WrongNode, $"node {peer.Node} answers there");
+            (Reason, Detail) = (RefusalReason.WrongNode, $"the address belongs to node {peer.Node}");
         }
 
         return Reason == RefusalReason.None
@@ -150,9 +150,9 @@ internal static class Introductions
         if (own.Incarnation != other.Incarnation)
         {
             return (RefusalReason.SameNodeTwice,
-                $"two nodes with the same id {own.Node}: one has incarnation {own.Incarnation}, another {other.Incarnation}; give each its own --node-id");
+                $"two nodes with the same id {own.Node}: their incarnations are {own.Incarnation} and {other.Incarnation}; give each node a unique --node-id");
         }
 
-        return isProbe ? (RefusalReason.None, string.Empty) : (RefusalReason.Self, $"node {own.Node} called itself; its own address stands under another node's id");
+        return isProbe ? (RefusalReason.None, string.Empty) : (RefusalReason.Self, $"node {own.Node} connected to itself; its address is listed under another node's id");
     }
 }

@@ -65,7 +65,7 @@ internal sealed class PeerHandlers(NodeId self, PeerGate gate, ILogger log) : IF
         Func<PeerMessage, CancellationToken, ValueTask<Result<PeerReply>>>? handler = null;
         if (!MaySpeak(connection, header.Kind))
         {
-            refusal = new Error(ErrorCode.Unreachable, $"node {self} and node {connection.Peer.Node} were of no common cluster when they met");
+            refusal = new Error(ErrorCode.Unreachable, $"node {self} and node {connection.Peer.Node} were not in the same cluster when they connected");
         }
         else if (header.Kind == PeerMessageKind.FormationGenesis && !gate.IsAuthenticated(connection.Secret))
         {
@@ -73,11 +73,11 @@ internal sealed class PeerHandlers(NodeId self, PeerGate gate, ILogger log) : IF
         }
         else if (!calls.TryGetValue(header.Kind, out handler))
         {
-            refusal = new Error(ErrorCode.Unreachable, $"node {self} does not take calls of kind {header.Kind} now");
+            refusal = new Error(ErrorCode.Unreachable, $"node {self} does not currently accept {header.Kind} requests");
         }
         else if (connection.CallsHandled >= PeerLimits.MaxCallsUnderWay)
         {
-            refusal = new Error(ErrorCode.Overloaded, $"node {self} handles {PeerLimits.MaxCallsUnderWay} calls of node {connection.Peer.Node} already");
+            refusal = new Error(ErrorCode.Overloaded, $"node {self} already has {PeerLimits.MaxCallsUnderWay} requests from node {connection.Peer.Node} in flight");
         }
 
         if (refusal is { } error)
@@ -114,7 +114,7 @@ internal sealed class PeerHandlers(NodeId self, PeerGate gate, ILogger log) : IF
         catch (Exception failure)
         {
             Log.HandlerFailed(log, header.Kind, connection.Peer.Node, failure);
-            Refuse(connection, header, new Error(ErrorCode.Internal, $"node {self} failed while it handled {header.Kind}; its log has more"));
+            Refuse(connection, header, new Error(ErrorCode.Internal, $"node {self} failed to handle a {header.Kind} request; see that node's log"));
         }
         finally
         {
@@ -131,12 +131,12 @@ internal sealed class PeerHandlers(NodeId self, PeerGate gate, ILogger log) : IF
         {
             frame.Release();
             Log.MessageTooLarge(log, header.Kind, length, connection.Peer.Node, connection.Channel, PeerLimits.MaxPayload(connection.Channel));
-            Refuse(connection, header, new Error(ErrorCode.Internal, $"the reply of node {self} has {length} bytes, channel {connection.Channel} allows {PeerLimits.MaxPayload(connection.Channel)}"));
+            Refuse(connection, header, new Error(ErrorCode.Internal, $"the response of node {self} has {length} bytes; the limit of channel {connection.Channel} is {PeerLimits.MaxPayload(connection.Channel)}"));
         }
         else if (!connection.TrySend(frame))
         {
             // It was handled, so the code must not say otherwise.
-            Refuse(connection, header, new Error(ErrorCode.OutcomeUnknown, $"node {self} handled the call, but its {connection.Channel} queue is full"));
+            Refuse(connection, header, new Error(ErrorCode.OutcomeUnknown, $"node {self} handled the request, but its {connection.Channel} queue is full"));
         }
     }
 

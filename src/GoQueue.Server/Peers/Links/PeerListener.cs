@@ -39,11 +39,11 @@ internal sealed class PeerListener(
         }
         catch (AddressInUseException inUse)
         {
-            throw new IOException($"Failed to bind to {options.Listen}, the port for other nodes: address already in use.", inUse);
+            throw new IOException($"Failed to bind to {options.Listen} (peer-port): address already in use.", inUse);
         }
         catch (System.Net.Sockets.SocketException failure)
         {
-            throw new IOException($"Failed to bind to {options.Listen}, the port for other nodes: {failure.Message}.", failure);
+            throw new IOException($"Failed to bind to {options.Listen} (peer-port): {failure.Message}.", failure);
         }
 
         accepting = Task.Run(AcceptAsync, CancellationToken.None);
@@ -121,7 +121,7 @@ internal sealed class PeerListener(
         {
             if (!stopping.IsCancellationRequested)
             {
-                SayStranger(wire, $"it said nothing that makes sense within {options.HandshakeTimeout.TotalSeconds} s");
+                SayStranger(wire, $"the handshake did not complete within {options.HandshakeTimeout.TotalSeconds} s");
             }
         }
         catch (Exception)
@@ -233,12 +233,12 @@ internal sealed class PeerListener(
     {
         if (Serving().Length > PeerLimits.MaxConnections)
         {
-            return (RefusalReason.Overloaded, $"node {own.Node} has {PeerLimits.MaxConnections} peer connections already");
+            return (RefusalReason.Overloaded, $"node {own.Node} has reached its limit of {PeerLimits.MaxConnections} peer connections");
         }
 
         if (hello.Expected is { } expected && expected != own.Node)
         {
-            return (RefusalReason.WrongNode, $"this is node {own.Node}, and node {expected} was called; correct the address of one of them");
+            return (RefusalReason.WrongNode, $"expected node {expected}, but the address belongs to node {own.Node}; correct the peer addresses");
         }
 
         return Introductions.Judge(own, hello.Sender, hello.Purpose == HelloPurpose.Probe);

@@ -41,7 +41,7 @@ internal readonly record struct FrameHeader(FrameType Type, PeerChannel Channel,
         header = default;
         if (BinaryPrimitives.ReadUInt32BigEndian(bytes[HeaderCrcAt..]) != Crc32C.Compute(bytes[..HeaderCrcAt]))
         {
-            problem = "a frame header fails its checksum";
+            problem = "a frame header has a wrong checksum";
             return false;
         }
 
@@ -54,10 +54,10 @@ internal readonly record struct FrameHeader(FrameType Type, PeerChannel Channel,
             BinaryPrimitives.ReadUInt32BigEndian(bytes[PayloadCrcAt..]));
         problem = header switch
         {
-            { Type: FrameType.None or > FrameType.Refusal } => $"frame type {(byte)header.Type} is not known",
-            { Channel: var named } when named != channel => $"a frame of channel {(byte)named} came by channel {channel}",
+            { Type: FrameType.None or > FrameType.Refusal } => $"unknown frame type {(byte)header.Type}",
+            { Channel: var named } when named != channel => $"a frame of channel {(byte)named} arrived on channel {channel}",
             { Length: var length } when length < 0 || length > PeerLimits.MaxPayload(channel) =>
-                $"a frame of {(uint)length} bytes is announced; channel {channel} allows {PeerLimits.MaxPayload(channel)}",
+                $"a frame has {(uint)length} bytes; the limit of channel {channel} is {PeerLimits.MaxPayload(channel)}",
             _ => null,
         };
         return problem is null;

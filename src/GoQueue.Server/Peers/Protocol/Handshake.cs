@@ -34,12 +34,13 @@ internal static class Handshake
         if (isIntact && Greeting.Choose(lowest, highest) is null)
         {
             return Heard<Hello>.Not(RefusalReason.VersionNotSupported,
-                $"it speaks {Versions(lowest, highest)} of the peer protocol, this node {Versions(Greeting.LowestVersion, Greeting.Version)}; upgrade the older of the two");
+                $"the caller supports {Versions(lowest, highest)} of the peer protocol, and the listener supports " +
+                $"{Versions(Greeting.LowestVersion, Greeting.Version)}; upgrade the older node");
         }
 
         return isRead
             ? new Heard<Hello>(hello, RefusalReason.None, string.Empty) { Bytes = bytes }
-            : Heard<Hello>.Not(RefusalReason.Malformed, "its greeting is damaged");
+            : Heard<Hello>.Not(RefusalReason.Malformed, "the caller's handshake message is corrupt");
     }
 
     /// <summary>For the side that connected.</summary>
@@ -59,14 +60,14 @@ internal static class Handshake
 
         if (!Greeting.TryReadWelcome(bytes, out Welcome? welcome))
         {
-            return Heard<Welcome>.Not(RefusalReason.Malformed, "its answer is damaged");
+            return Heard<Welcome>.Not(RefusalReason.Malformed, "the handshake response is corrupt");
         }
 
         bool isSpoken = welcome.Reason != RefusalReason.None || Greeting.Choose(welcome.Version, welcome.Version) is not null;
         return isSpoken
             ? new Heard<Welcome>(welcome, RefusalReason.None, string.Empty)
             : Heard<Welcome>.Not(RefusalReason.VersionNotSupported,
-                $"it chose version {welcome.Version} of the peer protocol, this node offered {Versions(Greeting.LowestVersion, Greeting.Version)}");
+                $"the remote node chose version {welcome.Version} of the peer protocol, but this node offered {Versions(Greeting.LowestVersion, Greeting.Version)}");
     }
 
     /// <summary>A whole greeting; or null with what came instead, in words, which are empty when nothing came.</summary>
@@ -79,7 +80,7 @@ internal static class Handshake
             int count = await wire.ReceiveAsync(bytes.AsMemory(have), cancellationToken);
             if (count == 0)
             {
-                return (null, have == 0 ? string.Empty : "it hung up in the middle of its greeting");
+                return (null, have == 0 ? string.Empty : "the remote side closed the connection during the handshake");
             }
 
             have += count;
@@ -93,7 +94,7 @@ internal static class Handshake
                 int body = Greeting.BodyLength(bytes);
                 if (body < 0)
                 {
-                    return (null, $"it announces a greeting of more than {Greeting.MaxBody} bytes");
+                    return (null, $"the handshake message exceeds the limit of {Greeting.MaxBody} bytes");
                 }
 
                 Array.Resize(ref bytes, Greeting.PrefixSize + body);
@@ -109,19 +110,19 @@ internal static class Handshake
     {
         if (BinaryPrimitives.ReadUInt16BigEndian(first) == HandshakeRecord)
         {
-            return "it speaks TLS, and this node expects peers without (peer-tls.*)";
+            return "the remote side uses TLS, but peer-tls is not configured on this node";
         }
 
         ReadOnlySpan<byte> verb = first[..4];
         if (verb.SequenceEqual("PRI "u8))
         {
-            return "it speaks HTTP/2 (gRPC); this is the port for other nodes, clients use the HTTP or gRPC port";
+            return "the remote side uses HTTP/2 (gRPC); the peer port is only for nodes, and clients must use the HTTP or gRPC port";
         }
 
         bool isHttp = verb.SequenceEqual("GET "u8) || verb.SequenceEqual("POST"u8) || verb.SequenceEqual("PUT "u8) || verb.SequenceEqual("HEAD"u8) ||
             verb.SequenceEqual("DELE"u8) || verb.SequenceEqual("PATC"u8) || verb.SequenceEqual("OPTI"u8) || verb.SequenceEqual("HTTP"u8);
         return isHttp
-            ? "it speaks HTTP; this is the port for other nodes, clients use the HTTP or gRPC port"
-            : $"it does not speak the peer protocol (its first bytes are {Convert.ToHexString(verb)})";
+            ? "the remote side uses HTTP; the peer port is only for nodes, and clients must use the HTTP or gRPC port"
+            : $"the remote side does not use the peer protocol (its first bytes are {Convert.ToHexString(verb)})";
     }
 }

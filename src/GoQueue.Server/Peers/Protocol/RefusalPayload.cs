@@ -25,11 +25,11 @@ internal static class RefusalPayload
     {
         if (payload.Length < 4)
         {
-            return new Error(ErrorCode.Internal, "the peer refused without a code");
+            return new Error(ErrorCode.Internal, "the peer rejected the request without an error code");
         }
 
         ErrorCode code = (ErrorCode)BinaryPrimitives.ReadInt32BigEndian(payload);
         string detail = Encoding.UTF8.GetString(payload[4..]);
-        return code != ErrorCode.None && Enum.IsDefined(code) ? new Error(code, detail) : new Error(ErrorCode.Internal, $"the peer refused with the unknown code {(int)code}: {detail}");
+        return code != ErrorCode.None && Enum.IsDefined(code) ? new Error(code, detail) : new Error(ErrorCode.Internal, $"the peer returned the unknown error code {(int)code}: {detail}");
     }
 }
