@@ -124,12 +124,13 @@ internal sealed class DevCommand
         SayNotes(session, ports);
         IPAddress reached = address.Equals(IPAddress.Any) ? IPAddress.Loopback : address.Equals(IPAddress.IPv6Any) ? IPAddress.IPv6Loopback : address;
         string peers = string.Join(',', plans.Select(plan => $"{plan.Id}={new IPEndPoint(reached, plan.PeerPort)}"));
+        string[] secret = DevClusterSecret.Prepare(folder, [.. Arguments(plans[0], address, session)], session.Environment.Variable);
         using DevCluster cluster = await DevCluster.StartAsync(plans, Start);
         return await FollowAsync(session, cluster, Start, folder, temporary);
 
         Task<DevServer> Start(DevNodePlan plan)
         {
-            string[] membership = ["--node-id", plan.Id, "--peers", peers];
+            string[] membership = ["--node-id", plan.Id, "--peers", peers, .. secret];
             Action<string>? log = session.Get(logs) ? line => session.Notices.Say($"{plan.Id} {line}") : null;
             return StartAsync(session, executable, [.. membership, .. Arguments(plan, address, session)], log);
         }

@@ -38,6 +38,21 @@ public sealed class DevClusterTests : IDisposable
     }
 
     [Fact]
+    public async Task With_authentication_every_node_gets_the_same_cluster_secret()
+    {
+        using GoQueueProcess dev = Start(
+            $"echo \"arguments $*\" >&2; trap 'exit 0' TERM; {Ready} {Forever}", "--logs", "--", "--set", "auth.enabled=true");
+        await RunningAsync(dev);
+        dev.Interrupt();
+        CommandOutcome outcome = await dev.EndAsync();
+
+        string file = Path.Combine(folder.Path, "data", "cluster.secret");
+        Assert.Equal(3, outcome.Error.Split('\n').Count(line => line.Contains($"peer-auth.secret-file={file}", StringComparison.Ordinal)));
+        Assert.Equal(64, (await File.ReadAllTextAsync(file)).Trim().Length);
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
+    }
+
+    [Fact]
     public async Task With_json_one_line_names_every_node()
     {
         using GoQueueProcess dev = Start($"trap 'exit 0' TERM; {Ready} {Forever}", "-o", "json");
