@@ -8,7 +8,8 @@ internal static class NetworkAccessCatalog
 {
     public static readonly Option<string> SecretFile = OptionKinds.Text(
         "peer-auth.secret-file", ClusterTexts.None, "none, or the path of a file", static text => text.Length < 4096,
-        "A file with the cluster secret, which nodes use to authenticate each other: one secret per line, each of at least 32 characters. " +
+        "A file with the cluster secret, which nodes use to authenticate each other: " +
+        "one secret per line, each of at least 32 characters. " +
         "With auth.enabled, a cluster of several nodes needs this option or peer-tls. The node reloads the file when it changes.");
 
     public static readonly Option<string> AllowedHosts = OptionKinds.Text(

@@ -23,13 +23,16 @@ internal static class MetadataConversion
         int wanted = Array.FindIndex(engines, each => OptionCatalog.NameOf(each) == name);
         if (wanted < 0)
         {
-            throw Refused(ExitCodes.BadConfiguration, $"'{engine}' is not a metadata engine; the engines are {string.Join(", ", engines.Select(OptionCatalog.NameOf))}");
+            throw Refused(
+                ExitCodes.BadConfiguration,
+                $"'{engine}' is not a metadata engine; the engines are {string.Join(", ", engines.Select(OptionCatalog.NameOf))}");
         }
 
         string path = Path.GetFullPath(dataDirectory);
         if (!File.Exists(Path.Combine(path, DataDirectoryClaim.LockName)))
         {
-            throw Refused(ExitCodes.DataDirectoryRefused, $"{path} is not a node's data directory; give the directory of the node's --data option");
+            throw Refused(
+                ExitCodes.DataDirectoryRefused, $"{path} is not a node's data directory; give the directory of the node's --data option");
         }
 
         try
@@ -57,7 +60,8 @@ internal static class MetadataConversion
         if (file.Load() is not { IsDecided: true } record)
         {
             throw Refused(ExitCodes.DataDirectoryRefused, $"no cluster has formed in {path} yet. Start the node with " +
-                $"metadata.engine={OptionCatalog.NameOf(to)}. If the data is from the first release, start and stop the node once, then convert it.");
+                $"metadata.engine={OptionCatalog.NameOf(to)}. If the data is from the first release, start and stop the node once, " +
+                "then convert it.");
         }
 
         if (record.Genesis.Engine == to)

@@ -165,7 +165,9 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
 
         payload.Release();
         return ValueTask.FromResult<Result<SharedBuffer>>(length > PeerLimits.MaxPayload(channel)
-            ? new Error(ErrorCode.MessageTooLarge, $"a request of {length} bytes to {to} exceeds the limit of channel {channel}, {PeerLimits.MaxPayload(channel)}")
+            ? new Error(
+                ErrorCode.MessageTooLarge,
+                $"a request of {length} bytes to {to} exceeds the limit of channel {channel}, {PeerLimits.MaxPayload(channel)}")
             : new Error(ErrorCode.Unreachable, $"node {Self} is not connected to node {to}"));
     }
 

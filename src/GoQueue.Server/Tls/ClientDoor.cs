@@ -36,7 +36,9 @@ internal static class ClientDoor
         context.Connection.ClientCertificate = null; // nobody behind this takes it for one that was accepted
         return listener.Kind != ListenerKind.Metrics && Health.Any(path => context.Request.Path.StartsWithSegments(path, StringComparison.Ordinal))
             ? next(context)
-            : RefuseAsync(context, listener, ErrorCode.Unauthenticated, $"this node requires a client certificate issued by tls.client-ca: {check?.Flaw ?? "no certificate was verified"}");
+            : RefuseAsync(
+                context, listener, ErrorCode.Unauthenticated,
+                $"this node requires a client certificate issued by tls.client-ca: {check?.Flaw ?? "no certificate was verified"}");
     }
 
     private static Task RefuseAsync(HttpContext context, ListenerMark listener, ErrorCode code, string why)

@@ -66,7 +66,9 @@ internal sealed class TestNode : IAsyncDisposable
         string[] arguments =
         [
             "--data", folder, "--http-port", "0", "--grpc-port", "0", "--metrics-port", "0",
-            .. settings.Any(static setting => setting.StartsWith("peer-port=", StringComparison.Ordinal)) ? [] : (string[])["--peer-port", "0"],
+            .. settings.Any(static setting => setting.StartsWith("peer-port=", StringComparison.Ordinal))
+                ? []
+                : (string[])["--peer-port", "0"],
             .. settings.SelectMany(setting => new[] { "--set", setting }),
         ];
         ConfigurationOutcome outcome = ConfigurationLoader.Load(arguments, new Dictionary<string, string>(StringComparer.Ordinal));

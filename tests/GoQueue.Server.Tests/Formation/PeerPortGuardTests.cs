@@ -7,6 +7,7 @@ using GoQueue.Server.Configuration;
 using GoQueue.Server.Formation;
 using GoQueue.Server.Hosting;
 using GoQueue.Server.Peers;
+using GoQueue.Server.Peers.Protocol;
 using GoQueue.Server.Tests.Fixtures;
 using GoQueue.Server.Tests.Peers;
 using GoQueue.Storage.Directories;
@@ -79,7 +80,7 @@ public sealed class PeerPortGuardTests : IAsyncLifetime, IDisposable
         }
     }
 
-    /// <summary>The cluster starts without authentication, so its data directories have no marker, like those of an earlier release.</summary>
+    /// <summary>The cluster starts without authentication, so its data directories have no marker, as after an upgrade.</summary>
     [Fact]
     public async Task An_existing_cluster_reports_its_open_port_and_closes_it_after_a_rolling_restart_with_a_secret()
     {
@@ -167,7 +168,7 @@ public sealed class PeerPortGuardTests : IAsyncLifetime, IDisposable
     private async Task<bool> AcceptsStrangerAsync(int node)
     {
         PeerTransport stranger = await strangers.StartAsync("guest", silence: TimeSpan.FromSeconds(30));
-        Result<GoQueue.Server.Peers.Protocol.PeerIdentity> probe = await stranger.ProbeAsync("127.0.0.1", ports[node], CancellationToken.None);
+        Result<PeerIdentity> probe = await stranger.ProbeAsync("127.0.0.1", ports[node], CancellationToken.None);
         Assert.True(probe.IsOk || probe.Error.Detail.Contains("requires a credential", StringComparison.Ordinal), probe.Error.Detail);
         return probe.IsOk;
     }
@@ -181,8 +182,9 @@ public sealed class PeerPortGuardTests : IAsyncLifetime, IDisposable
         await Eventually.TrueAsync(
             async () =>
             {
-                code = (await stranger.CallAsync(
-                    member, PeerMessageKind.FormationGenesis, PeerChannel.Request, SharedBuffer.Rent(0), TimeSpan.FromSeconds(30), default)).Error.Code;
+                Result<SharedBuffer> response = await stranger.CallAsync(
+                    member, PeerMessageKind.FormationGenesis, PeerChannel.Request, SharedBuffer.Rent(0), TimeSpan.FromSeconds(30), default);
+                code = response.Error.Code;
                 return code is not (ErrorCode.Unreachable or ErrorCode.OutcomeUnknown);
             },
             "the request to join gets a response");

@@ -87,7 +87,8 @@ public sealed class BrowserGuardTests
         string before = (await node.SendAsync("GET", "/v1/transactions/pay")).Json.GetProperty("state").ToString();
         string[] marks =
         [
-            "Origin: https://other.example", "Origin: null", "Origin: http://127.0.0.1:1", "Sec-Fetch-Site: cross-site", "Sec-Fetch-Site: same-site",
+            "Origin: https://other.example", "Origin: null", "Origin: http://127.0.0.1:1", "Sec-Fetch-Site: cross-site",
+            "Sec-Fetch-Site: same-site",
         ];
         foreach (string mark in marks)
         {
@@ -105,7 +106,8 @@ public sealed class BrowserGuardTests
         await using TestNode node = await TestNode.StartAsync(["http.allowed-hosts=proxy.example"]);
         string[] marks =
         [
-            "User-Agent: curl/8.5.0", $"Origin: http://{node.Host.Addresses.Http}", "Sec-Fetch-Site: same-origin", "Origin: http://proxy.example",
+            "User-Agent: curl/8.5.0", $"Origin: http://{node.Host.Addresses.Http}", "Sec-Fetch-Site: same-origin",
+            "Origin: http://proxy.example",
         ];
         foreach (string mark in marks)
         {
@@ -126,7 +128,8 @@ public sealed class BrowserGuardTests
 
         Assert.Equal(HttpStatusCode.OK, (await SendAsync(node, "GET", "/v1/topics", null, "Host: other.example", bearer)).Status);
         Assert.Equal(HttpStatusCode.MisdirectedRequest, (await SendAsync(node, "GET", metrics, null, "Host: other.example")).Status);
-        Assert.Equal(HttpStatusCode.Forbidden, (await SendAsync(node, "POST", Register, Schema, "Origin: http://other.example", basic)).Status);
+        Assert.Equal(
+            HttpStatusCode.Forbidden, (await SendAsync(node, "POST", Register, Schema, "Origin: http://other.example", basic)).Status);
         Assert.Equal(HttpStatusCode.OK, (await SendAsync(node, "POST", Register, Schema, "Origin: http://other.example", bearer)).Status);
     }
 

@@ -17,8 +17,9 @@ public sealed class ClusterSecretTests : IDisposable
     private const string Old = "old-0123456789abcdef0123456789abcdef";
     private const string New = "new-0123456789abcdef0123456789abcdef";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-    private static readonly PeerIdentity Caller = new(new NodeId("caller"), Guid.NewGuid(), null, PeerIdentity.SecretFeature, string.Empty, 1);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+    private static readonly PeerIdentity Caller = new(
+        new NodeId("caller"), Guid.NewGuid(), null, PeerIdentity.SecretFeature, string.Empty, 1);
 
     private readonly TempFolder folder = new();
     private readonly RecordedLog log = new();
@@ -35,8 +36,8 @@ public sealed class ClusterSecretTests : IDisposable
     public async Task Nodes_connect_only_if_they_share_a_secret(string? ofCaller, string? ofListener, bool connects)
     {
         await using PeerNodes nodes = new();
-        PeerTransport caller = await nodes.StartAsync("a", gate: GateOf("a", ofCaller), silence: Patience);
-        PeerTransport listener = await nodes.StartAsync("b", gate: GateOf("b", ofListener), silence: Patience);
+        PeerTransport caller = await nodes.StartAsync("a", gate: GateOf("a", ofCaller), silence: Timeout);
+        PeerTransport listener = await nodes.StartAsync("b", gate: GateOf("b", ofListener), silence: Timeout);
         Func<NodeId, PeerLinkState?> links = PeerNodes.Watch(caller);
 
         caller.SetPeers([PeerNodes.AddressOf(listener)]);
@@ -52,7 +53,7 @@ public sealed class ClusterSecretTests : IDisposable
     public async Task A_recorded_response_is_rejected_on_a_second_connection()
     {
         await using PeerNodes nodes = new();
-        PeerTransport listener = await nodes.StartAsync("b", gate: GateOf("b", Old), silence: Patience);
+        PeerTransport listener = await nodes.StartAsync("b", gate: GateOf("b", Old), silence: Timeout);
         byte[] hello = Greeting.Write(new Hello(2, 2, HelloPurpose.Probe, PeerChannel.Control, 0, Caller, null));
 
         await using PeerWire first = await ConnectAsync(listener);
@@ -73,7 +74,7 @@ public sealed class ClusterSecretTests : IDisposable
     public async Task A_listener_that_echoes_the_callers_mac_is_rejected_and_never_sees_the_secret()
     {
         await using PeerNodes nodes = new();
-        PeerTransport caller = await nodes.StartAsync("a", gate: GateOf("a", Old), silence: Patience);
+        PeerTransport caller = await nodes.StartAsync("a", gate: GateOf("a", Old), silence: Timeout);
         using TcpListener impostor = new(System.Net.IPAddress.Loopback, 0);
         impostor.Start();
 
@@ -163,7 +164,7 @@ public sealed class ClusterSecretTests : IDisposable
     private static async Task<bool> CallsAsync(PeerTransport from, PeerTransport to)
     {
         Result<SharedBuffer> reply = await from.CallAsync(
-            to.Self, PeerMessageKind.NodeFigures, PeerChannel.Request, SharedBuffer.Rent(0), Patience, CancellationToken.None);
+            to.Self, PeerMessageKind.NodeFigures, PeerChannel.Request, SharedBuffer.Rent(0), Timeout, CancellationToken.None);
         if (reply.IsOk)
         {
             reply.Value.Release();

@@ -14,7 +14,8 @@ internal sealed class PeerNodes : IAsyncDisposable
     public RecordedLog Log { get; } = new();
 
     public async Task<PeerTransport> StartAsync(
-        string id, Guid? incarnation = null, string? cluster = null, PeerTls? tls = null, RecordedLog? log = null, TimeProvider? time = null,
+        string id, Guid? incarnation = null, string? cluster = null, PeerTls? tls = null, RecordedLog? log = null,
+        TimeProvider? time = null,
         TimeSpan? silence = null, PeerGate? gate = null)
     {
         PeerTransport transport = new(

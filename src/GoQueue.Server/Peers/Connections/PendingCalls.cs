@@ -57,7 +57,8 @@ internal sealed class PendingCalls(NodeId peer)
         foreach (PeerCall call in rest)
         {
             call.Complete(call.HasLeft
-                ? new Error(ErrorCode.OutcomeUnknown, $"the connection to {Peer} was lost before the response; the request may have taken effect")
+                ? new Error(
+                    ErrorCode.OutcomeUnknown, $"the connection to {Peer} was lost before the response; the request may have taken effect")
                 : new Error(ErrorCode.Unreachable, $"the connection to {Peer} was lost before the request was sent"));
         }
     }

@@ -130,7 +130,7 @@ internal static class Introductions
 {
     public const string HowToAuthenticate = "give every node the same secret in peer-auth.secret-file, or configure peer-tls";
 
-    /// <summary>A single node without a credential still has to find its own address through seed-dns. A probe carries no requests.</summary>
+    /// <summary>A single node without a credential must still find itself through seed-dns. A probe carries no requests.</summary>
     public static bool IsOwnProbe(PeerIdentity own, PeerIdentity other, bool isProbe) =>
         isProbe && own.Node == other.Node && own.Incarnation == other.Incarnation;
 
@@ -150,9 +150,12 @@ internal static class Introductions
         if (own.Incarnation != other.Incarnation)
         {
             return (RefusalReason.SameNodeTwice,
-                $"two nodes with the same id {own.Node}: their incarnations are {own.Incarnation} and {other.Incarnation}; give each node a unique --node-id");
+                $"two nodes with the same id {own.Node}: their incarnations are {own.Incarnation} and {other.Incarnation}; give each " +
+                "node a unique --node-id");
         }
 
-        return isProbe ? (RefusalReason.None, string.Empty) : (RefusalReason.Self, $"node {own.Node} connected to itself; its address is listed under another node's id");
+        return isProbe
+            ? (RefusalReason.None, string.Empty)
+            : (RefusalReason.Self, $"node {own.Node} connected to itself; its address is listed under another node's id");
     }
 }

@@ -25,8 +25,8 @@ internal sealed class InboundLinks
                 if (current.Incarnation != hello.Sender.Incarnation)
                 {
                     return (RefusalReason.SameNodeTwice,
-                        $"two nodes with the same id {hello.Sender.Node}: incarnation {current.Incarnation} is already connected, and the caller is " +
-                        $"{hello.Sender.Incarnation}; give each node a unique --node-id");
+                        $"two nodes with the same id {hello.Sender.Node}: incarnation {current.Incarnation} is already connected, and " +
+                        $"the caller is {hello.Sender.Incarnation}; give each node a unique --node-id");
                 }
 
                 if (current.Id != hello.Link)

@@ -245,7 +245,8 @@ internal sealed class OutboundLink : IAsyncDisposable
             }
 
             // Only replies come back on this connection.
-            made.Add(new PeerConnection(wire, channel, peer, sharesCluster: false, ReplyReceiver.Instance, log) { Secret = outcome.Secret });
+            made.Add(
+                new PeerConnection(wire, channel, peer, sharesCluster: false, ReplyReceiver.Instance, log) { Secret = outcome.Secret });
             hasAuthenticated = outcome.Secret is not null;
             incarnation = peer.Incarnation;
             level = (byte)peer.Features;

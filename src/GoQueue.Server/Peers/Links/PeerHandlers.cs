@@ -65,11 +65,13 @@ internal sealed class PeerHandlers(NodeId self, PeerGate gate, ILogger log) : IF
         Func<PeerMessage, CancellationToken, ValueTask<Result<PeerReply>>>? handler = null;
         if (!MaySpeak(connection, header.Kind))
         {
-            refusal = new Error(ErrorCode.Unreachable, $"node {self} and node {connection.Peer.Node} were not in the same cluster when they connected");
+            refusal = new Error(
+                ErrorCode.Unreachable, $"node {self} and node {connection.Peer.Node} were not in the same cluster when they connected");
         }
         else if (header.Kind == PeerMessageKind.FormationGenesis && !gate.IsAuthenticated(connection.Secret))
         {
-            refusal = new Error(ErrorCode.Unauthenticated, $"joining this cluster requires a credential; {Introductions.HowToAuthenticate}");
+            refusal = new Error(
+                ErrorCode.Unauthenticated, $"joining this cluster requires a credential; {Introductions.HowToAuthenticate}");
         }
         else if (!calls.TryGetValue(header.Kind, out handler))
         {
@@ -77,7 +79,9 @@ internal sealed class PeerHandlers(NodeId self, PeerGate gate, ILogger log) : IF
         }
         else if (connection.CallsHandled >= PeerLimits.MaxCallsUnderWay)
         {
-            refusal = new Error(ErrorCode.Overloaded, $"node {self} already has {PeerLimits.MaxCallsUnderWay} requests from node {connection.Peer.Node} in flight");
+            refusal = new Error(
+                ErrorCode.Overloaded,
+                $"node {self} already has {PeerLimits.MaxCallsUnderWay} requests from node {connection.Peer.Node} in flight");
         }
 
         if (refusal is { } error)
@@ -114,7 +118,9 @@ internal sealed class PeerHandlers(NodeId self, PeerGate gate, ILogger log) : IF
         catch (Exception failure)
         {
             Log.HandlerFailed(log, header.Kind, connection.Peer.Node, failure);
-            Refuse(connection, header, new Error(ErrorCode.Internal, $"node {self} failed to handle a {header.Kind} request; see that node's log"));
+            Refuse(
+                connection, header,
+                new Error(ErrorCode.Internal, $"node {self} failed to handle a {header.Kind} request; see that node's log"));
         }
         finally
         {
@@ -131,12 +137,16 @@ internal sealed class PeerHandlers(NodeId self, PeerGate gate, ILogger log) : IF
         {
             frame.Release();
             Log.MessageTooLarge(log, header.Kind, length, connection.Peer.Node, connection.Channel, PeerLimits.MaxPayload(connection.Channel));
-            Refuse(connection, header, new Error(ErrorCode.Internal, $"the response of node {self} has {length} bytes; the limit of channel {connection.Channel} is {PeerLimits.MaxPayload(connection.Channel)}"));
+            string detail = $"the response of node {self} has {length} bytes; " +
+                $"the limit of channel {connection.Channel} is {PeerLimits.MaxPayload(connection.Channel)}";
+            Refuse(connection, header, new Error(ErrorCode.Internal, detail));
         }
         else if (!connection.TrySend(frame))
         {
             // It was handled, so the code must not say otherwise.
-            Refuse(connection, header, new Error(ErrorCode.OutcomeUnknown, $"node {self} handled the request, but its {connection.Channel} queue is full"));
+            Refuse(
+                connection, header,
+                new Error(ErrorCode.OutcomeUnknown, $"node {self} handled the request, but its {connection.Channel} queue is full"));
         }
     }
 

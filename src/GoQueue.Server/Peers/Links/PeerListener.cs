@@ -238,7 +238,8 @@ internal sealed class PeerListener(
 
         if (hello.Expected is { } expected && expected != own.Node)
         {
-            return (RefusalReason.WrongNode, $"expected node {expected}, but the address belongs to node {own.Node}; correct the peer addresses");
+            return (RefusalReason.WrongNode,
+                $"expected node {expected}, but the address belongs to node {own.Node}; correct the peer addresses");
         }
 
         return Introductions.Judge(own, hello.Sender, hello.Purpose == HelloPurpose.Probe);

@@ -67,7 +67,8 @@ internal static class Handshake
         return isSpoken
             ? new Heard<Welcome>(welcome, RefusalReason.None, string.Empty)
             : Heard<Welcome>.Not(RefusalReason.VersionNotSupported,
-                $"the remote node chose version {welcome.Version} of the peer protocol, but this node offered {Versions(Greeting.LowestVersion, Greeting.Version)}");
+                $"the remote node chose version {welcome.Version} of the peer protocol, but this node offered " +
+                $"{Versions(Greeting.LowestVersion, Greeting.Version)}");
     }
 
     /// <summary>A whole greeting; or null with what came instead, in words, which are empty when nothing came.</summary>

@@ -30,6 +30,8 @@ internal static class RefusalPayload
 
         ErrorCode code = (ErrorCode)BinaryPrimitives.ReadInt32BigEndian(payload);
         string detail = Encoding.UTF8.GetString(payload[4..]);
-        return code != ErrorCode.None && Enum.IsDefined(code) ? new Error(code, detail) : new Error(ErrorCode.Internal, $"the peer returned the unknown error code {(int)code}: {detail}");
+        return code != ErrorCode.None && Enum.IsDefined(code)
+            ? new Error(code, detail)
+            : new Error(ErrorCode.Internal, $"the peer returned the unknown error code {(int)code}: {detail}");
     }
 }
