@@ -12,3 +12,5 @@ data: /var/lib/goqueue
 # In a cluster, give each node a unique node-id and the same peers list.
 # node-id: n1
 # peers: n1=host1:7000,n2=host2:7000,n3=host3:7000
+# With authentication, the nodes also need the same cluster secret (openssl rand -base64 32), or peer-tls.
+# peer-auth.secret-file: /etc/goqueue/cluster.secret
