@@ -1,0 +1,192 @@
+"""Checks the rendered manifests, then runs their probes, preStop hook and ServiceMonitor against real nodes."""
+
+import contextlib
+import functools
+import itertools
+import json
+import os
+import random
+import re
+import socket
+import ssl
+import struct
+import subprocess
+import tempfile
+from collections.abc import Iterator
+from pathlib import Path
+
+from kubelet import BIN, NAMESPACE, Manifest, Pod, Secrets, of_kind, render, start_name_server, wait_for
+
+TMP = Path(os.environ["JUDGE_TMP"])
+CLI = "/opt/goqueue/goqueue"
+SERVICE = f"shop-goqueue.{NAMESPACE}.svc"
+NETWORK = f"127.{random.randrange(1, 255)}.{random.randrange(1, 255)}"
+ADDRESSES = [f"{NETWORK}.{host}" for host in (1, 2, 3)]
+
+AUTH = ["config.auth.enabled=true"]
+TLS = ["tls.secretName=server"]
+MUTUAL_TLS = [
+    *TLS,
+    "tls.clientSecretName=client",
+    "peerTls.secretName=peer",
+    "config.tls.client-ca=/etc/goqueue/tls/ca.crt",
+    "config.tls.client-certificates=required",
+    "config.metrics-tls.certificate=shared",
+]
+
+
+def create_secrets() -> Secrets:
+    folder = TMP / "pki"
+    hosts = [f"--host={host}" for host in (SERVICE, *ADDRESSES)]
+    subprocess.run([f"{BIN}/goqueue", "cert", "create", f"--out={folder}", "--client=hook", *hosts], check=True, capture_output=True)
+
+    def secret(name: str, authority: str) -> dict[str, bytes]:
+        files = {"tls.crt": f"{name}.pem", "tls.key": f"{name}.key", "ca.crt": authority}
+        return {key: (folder / file).read_bytes() for key, file in files.items()}
+
+    return {"server": secret("server", "ca.pem"), "client": secret("hook", "ca.pem"), "peer": secret("node", "nodes-ca.pem")}
+
+
+@contextlib.contextmanager
+def install(manifests: list[Manifest], secrets: Secrets) -> Iterator[list[Pod]]:
+    addresses = ADDRESSES[: of_kind(manifests, "StatefulSet")[0]["spec"]["replicas"]]
+    root, name_server = Path(tempfile.mkdtemp(dir=TMP)), start_name_server(addresses)
+    pods = [Pod(manifests, secrets, index, address, name_server, root) for index, address in enumerate(addresses)]
+    try:
+        for pod in pods:
+            pod.start()
+        for pod, probe in itertools.product(pods, ("startupProbe", "readinessProbe", "livenessProbe")):
+            wait_for(f"the {probe} of {pod.name} succeeds", functools.partial(pod.probe, probe))
+        yield pods
+    finally:
+        for pod in pods:
+            pod.kill()
+
+
+def succeed(pod: Pod, command: list[str]) -> str:
+    result = pod.run(command)
+    assert result.returncode == 0, f"{command} exited with {result.returncode}: {result.stderr}"
+    return result.stdout
+
+
+def pre_stop(pod: Pod) -> list[str]:
+    return list(pod.container["lifecycle"]["preStop"]["exec"]["command"])
+
+
+def scrape(pod: Pod, manifests: list[Manifest], secrets: Secrets) -> None:
+    """Sends the request that Prometheus builds from the ServiceMonitor."""
+    (endpoint,) = of_kind(manifests, "ServiceMonitor")[0]["spec"]["endpoints"]
+
+    def file(selector: Manifest) -> Path:
+        path = pod.root / f"{selector['name']}-{selector['key']}"
+        path.write_bytes(secrets[selector["name"]][selector["key"]])
+        return path
+
+    tls, settings, headers = None, endpoint.get("tlsConfig", {}), {}
+    if endpoint.get("scheme") == "https":
+        tls = ssl.create_default_context(cafile=file(settings["ca"]["secret"]))
+        if "cert" in settings:
+            tls.load_cert_chain(file(settings["cert"]["secret"]), file(settings["keySecret"]))
+    if "authorization" in endpoint:
+        headers["Authorization"] = f"Bearer {file(endpoint['authorization']['credentials']).read_text().strip()}"
+    status, body = pod.get(endpoint["port"], "/metrics", tls, headers, settings.get("serverName", ""))
+    assert status == 200 and "goqueue_" in body, f"the scrape returned {status}: {body[:300]}"
+
+
+def check_manifests() -> None:
+    three, five = (of_kind(render(*AUTH, f"replicas={count}"), "StatefulSet")[0]["spec"]["template"] for count in (3, 5))
+    assert three == five, "changing replicas changes the pod template, which restarts every pod"
+    assert three != of_kind(render(*AUTH, "config.log-level=debug"), "StatefulSet")[0]["spec"]["template"], "config restarts no pod"
+
+    for values, has_h2c in (([], True), (TLS, False), ([*TLS, "config.grpc-tls.certificate=none"], True)):
+        assert ("h2c" in json.dumps(render(*values))) == has_h2c, f"wrong appProtocol with {values}"
+
+    for release in ("1shop", "2024", "3-goqueue", "a.b"):
+        for service in of_kind(render(release=release), "Service"):
+            assert re.fullmatch("[a-z][-a-z0-9]*[a-z0-9]", service["metadata"]["name"]), service["metadata"]["name"]
+
+    external = render(*AUTH, "config.kafka-port=9092", "external.domain=mq.example")
+    services = of_kind(external, "Service")
+    assert [sum(port["targetPort"] == "kafka" for port in service["spec"]["ports"]) for service in services] == [1] * 5
+    rules = of_kind(external, "NetworkPolicy")[0]["spec"]["ingress"]
+    assert {"port": "kafka"} in rules[0]["ports"], "the NetworkPolicy blocks Kafka clients"
+    assert [{"port": "peer"} in rule["ports"] for rule in rules if "from" not in rule] == [False, False], "the peer port is exposed"
+    variables = of_kind(external, "StatefulSet")[0]["spec"]["template"]["spec"]["containers"][0]["env"]
+    assert {"name": "GOQUEUE_ADVERTISE_KAFKA", "value": "$(GOQUEUE_NODE_ID).mq.example"} in variables
+
+    unsafe = {
+        "auth.enabled": ["external.domain=mq.example"],
+        "metrics.keySecretName": [*AUTH, "metrics.serviceMonitor=true", "config.auth.open-metrics=false"],
+    }
+    for missing, values in unsafe.items():
+        try:
+            render(*values)
+        except ValueError as failure:
+            assert missing in str(failure), failure
+        else:
+            raise AssertionError(f"the chart renders with {values}")
+
+
+def check_single_node(values: list[str], secrets: Secrets) -> None:
+    manifests = render("replicas=1", "metrics.serviceMonitor=true", *values)
+    with install(manifests, secrets) as (pod,):
+        succeed(pod, pre_stop(pod))
+        scrape(pod, manifests, secrets)
+        assert "is not an option" not in pod.log(), pod.log()
+        if not values:
+            for host in ("shop-goqueue:8080", SERVICE, f"{SERVICE}.cluster.local", f"{pod.dns_name}.cluster.local", "other.example"):
+                status, _ = pod.get("http", "/v1/topics", None, {"Host": host})
+                assert status == (421 if host == "other.example" else 200), f"Host {host}: {status}"
+
+
+def kafka_brokers(pod: Pod) -> set[tuple[str, int]]:
+    """The advertised addresses in the response to a Metadata request of version 1 for no topics."""
+    request = struct.pack(">hhihi", 3, 1, 1, 0, 0)
+    with socket.create_connection((pod.address, pod.ports["kafka"]), timeout=30) as connection, connection.makefile("rb") as stream:
+        connection.sendall(struct.pack(">i", len(request)) + request)
+        _, _, count = struct.unpack(">iii", stream.read(12))
+        brokers = set()
+        for _ in range(count):
+            _, length = struct.unpack(">ih", stream.read(6))
+            host = stream.read(length).decode()
+            port, rack_length = struct.unpack(">ih", stream.read(6))
+            stream.read(max(rack_length, 0))
+            brokers.add((host, port))
+        return brokers
+
+
+def check_other_ports() -> None:
+    with install(render("replicas=1", "config.kafka-port=9192", "config.grpc-port=9100", "config.http-port=8180"), {}) as (pod,):
+        succeed(pod, pre_stop(pod))
+        assert kafka_brokers(pod) == {(pod.address, 9192)}
+
+
+def check_cluster() -> None:
+    """Three nodes form a cluster with the generated cluster secret, and the hook does not let a second node stop."""
+    manifests = render(*AUTH, "metrics.serviceMonitor=true", "metrics.keySecretName=scraper")
+    with install(manifests, {}) as (first, _, last):
+        succeed(first, [CLI, "topic", "create", "orders", "--partitions", "3"])
+        succeed(first, [CLI, "key", "create", "prometheus", "--role", "admin", "--write", str(TMP / "scraper.key")])
+        scrape(first, manifests, {"scraper": {"key": (TMP / "scraper.key").read_bytes()}})
+        assert first.get("metrics", "/metrics", None, {})[0] == 401
+        assert "warnings" not in json.loads(first.get("http", "/health", None, {})[1])
+        succeed(first, pre_stop(first))
+
+        last.kill()
+        wait_for("the hook reports that stopping is unsafe", lambda: first.run([*pre_stop(first)[:-1], "1s"]).returncode == 5)
+        last.start()
+        succeed(first, pre_stop(first))
+
+
+def main() -> None:
+    check_manifests()
+    secrets = create_secrets()
+    for tls, auth in itertools.product(([], TLS, MUTUAL_TLS), ([], AUTH)):
+        print("one node with", tls + auth or "the defaults", flush=True)
+        check_single_node(tls + auth, secrets)
+    check_other_ports()
+    check_cluster()
+
+
+if __name__ == "__main__":
+    main()
