@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace GoQueue.Certificates;
 
-/// <summary>Whose certificates are accepted. Names in them are not looked at here.</summary>
+/// <summary>A set of trusted certificate authorities (CAs). This class does not verify host names.</summary>
 public sealed class Authorities
 {
     private readonly X509Certificate2Collection trusted;
@@ -14,14 +14,14 @@ public sealed class Authorities
         this.trusted = trusted;
     }
 
-    /// <summary>The authorities of a PEM file.</summary>
-    /// <exception cref="CertificateException">It holds none.</exception>
+    /// <summary>Reads the CA certificates from a PEM file.</summary>
+    /// <exception cref="CertificateException">The file contains no certificate.</exception>
     public static Authorities Read(StoredFile file) => new(KeyPair.CertificatesOf(file));
 
-    /// <summary>Null when one of them certified this, and it is valid now; else why not.</summary>
-    /// <param name="certificate">Whatever was shown.</param>
-    /// <param name="others">Shown beside it, to fill the gap to the authority.</param>
-    /// <param name="use">What it has to be meant for, if it says what it is for; null for anything.</param>
+    /// <summary>Returns null if a trusted CA issued the certificate and it is currently valid. Otherwise returns the reason.</summary>
+    /// <param name="certificate">The certificate that the peer presented.</param>
+    /// <param name="others">The intermediate certificates presented with it.</param>
+    /// <param name="use">The required usage, if the certificate declares its usages. Null accepts any usage.</param>
     public string? FlawOf(X509Certificate2 certificate, IEnumerable<X509Certificate2> others, CertificateUse? use = null)
     {
         using X509Chain chain = new();
@@ -34,7 +34,7 @@ public sealed class Authorities
         return chain.Build(certificate) ? null : Describe(certificate, chain.ChainStatus);
     }
 
-    /// <summary>For a connection that is checked by the framework.</summary>
+    /// <summary>Returns a chain policy for connections that .NET validates.</summary>
     public X509ChainPolicy Policy(IEnumerable<X509Certificate2> others)
     {
         X509ChainPolicy policy = new()
@@ -48,7 +48,7 @@ public sealed class Authorities
         return policy;
     }
 
-    /// <summary>What a failed chain means.</summary>
+    /// <summary>Explains why chain validation failed.</summary>
     public static string Describe(X509Certificate2 certificate, IReadOnlyCollection<X509ChainStatus> found)
     {
         X509ChainStatusFlags all = found.Aggregate(X509ChainStatusFlags.NoError, static (sum, one) => sum | one.Status);

@@ -1,4 +1,4 @@
 namespace GoQueue.Certificates;
 
-/// <summary>A certificate, key or authority cannot be used. The message names the file, the cause and what to do.</summary>
+/// <summary>A certificate, key or CA is unusable. The message states the file, the cause and the recommended action.</summary>
 public sealed class CertificateException(string message, Exception? cause = null) : Exception(message, cause);

@@ -4,23 +4,23 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace GoQueue.Certificates;
 
-/// <summary>What a certificate is for.</summary>
+/// <summary>The usage of a certificate.</summary>
 public enum CertificateUse
 {
-    /// <summary>Shown to clients.</summary>
+    /// <summary>TLS server authentication.</summary>
     Server,
 
-    /// <summary>Shown to servers.</summary>
+    /// <summary>TLS client authentication.</summary>
     Client,
 }
 
-/// <summary>Makes certificates with keys on the curve P-256, which every TLS library of the last ten years takes.</summary>
+/// <summary>Issues certificates with P-256 keys, which all modern TLS libraries support.</summary>
 public static class CertificateMaker
 {
     /// <summary>Clocks differ; a new certificate has to be valid on all of them.</summary>
     private static readonly TimeSpan ClockSkew = TimeSpan.FromHours(1);
 
-    /// <summary>An authority that certifies others directly.</summary>
+    /// <summary>Creates a CA that issues certificates directly, without intermediates.</summary>
     public static X509Certificate2 CreateAuthority(string name, DateTimeOffset now, TimeSpan validity)
     {
         using ECDsa key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -31,13 +31,13 @@ public static class CertificateMaker
         return request.CreateSelfSigned(now - ClockSkew, now + validity);
     }
 
-    /// <summary>A certificate that the authority vouches for, with its key. It does not outlive the authority.</summary>
-    /// <param name="authority">With its private key.</param>
-    /// <param name="name">Common name.</param>
-    /// <param name="hosts">Names and addresses under which a server is reached.</param>
-    /// <param name="uses">At least one.</param>
-    /// <param name="now">When it is made.</param>
-    /// <param name="validity">From then on.</param>
+    /// <summary>Issues a certificate with its private key. The certificate expires no later than the CA.</summary>
+    /// <param name="authority">The CA certificate with its private key.</param>
+    /// <param name="name">The common name.</param>
+    /// <param name="hosts">The host names and IP addresses of a server.</param>
+    /// <param name="uses">At least one usage.</param>
+    /// <param name="now">The time of issue.</param>
+    /// <param name="validity">The validity period from that time.</param>
     public static X509Certificate2 Issue(X509Certificate2 authority, string name, IReadOnlyCollection<string> hosts, IReadOnlyCollection<CertificateUse> uses, DateTimeOffset now, TimeSpan validity)
     {
         using ECDsa key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

@@ -3,7 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace GoQueue.Certificates;
 
-/// <summary>A certificate with its private key, and whatever else of its chain was beside it.</summary>
+/// <summary>A certificate with its private key and any chain certificates from the same file.</summary>
 public sealed class KeyPair
 {
     private KeyPair(X509Certificate2 certificate, X509Certificate2Collection chain)
@@ -12,17 +12,17 @@ public sealed class KeyPair
         Chain = chain;
     }
 
-    /// <summary>With the private key.</summary>
+    /// <summary>The certificate with its private key.</summary>
     public X509Certificate2 Certificate { get; }
 
-    /// <summary>All certificates of the file.</summary>
+    /// <summary>All certificates in the file.</summary>
     public X509Certificate2Collection Chain { get; }
 
-    /// <summary>Puts together what files hold.</summary>
-    /// <param name="certificate">PEM with intermediates in any order, or PFX.</param>
-    /// <param name="key">PEM; null when the key is beside the certificate.</param>
-    /// <param name="password">Its first line opens the key or the PFX; null when they need none.</param>
-    /// <exception cref="CertificateException">They are not what they should be, or do not belong together.</exception>
+    /// <summary>Loads a certificate and its key from files.</summary>
+    /// <param name="certificate">A PEM file with intermediates in any order, or a PFX file.</param>
+    /// <param name="key">A PEM key file, or null if the key is in the certificate file.</param>
+    /// <param name="password">A file whose first line is the password of the key or the PFX file. Null if there is no password.</param>
+    /// <exception cref="CertificateException">A file is invalid, or the certificate and the key do not match.</exception>
     public static KeyPair Read(StoredFile certificate, StoredFile? key = null, StoredFile? password = null)
     {
         string? secret = password?.Text.Split('\n')[0].TrimEnd('\r');

@@ -2,15 +2,15 @@ using System.Text;
 
 namespace GoQueue.Certificates;
 
-/// <summary>A file as it was at one time.</summary>
-/// <param name="Path">For messages.</param>
-/// <param name="Content">All of it.</param>
+/// <summary>A snapshot of a file.</summary>
+/// <param name="Path">The path, used in error messages.</param>
+/// <param name="Content">The whole content.</param>
 public sealed record StoredFile(string Path, byte[] Content)
 {
     /// <summary>A bundle of all public authorities has a quarter of that.</summary>
     private const int MaxBytes = 1 << 20;
 
-    /// <summary>As text, whatever encoding its byte order mark names.</summary>
+    /// <summary>The content as text, decoded according to its byte order mark.</summary>
     public string Text
     {
         get
@@ -24,7 +24,7 @@ public sealed record StoredFile(string Path, byte[] Content)
     internal string Pem => Text.Replace("----------", "-----\n-----", StringComparison.Ordinal);
 
     /// <summary>Reads a file.</summary>
-    /// <exception cref="CertificateException">It cannot be read.</exception>
+    /// <exception cref="CertificateException">The file cannot be read.</exception>
     public static StoredFile Read(string path)
     {
         if (Directory.Exists(path))

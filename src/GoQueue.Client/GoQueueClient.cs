@@ -6,9 +6,8 @@ using GoQueue.Client.Transport;
 namespace GoQueue.Client;
 
 /// <summary>
-/// The way to a cluster. Make one per process and cluster and share it: it is safe to use from any thread. It learns the nodes and who leads which
-/// partition, hears of changes, and goes there. Producers and consumers have connections
-/// of their own and are disposed before their client.
+/// The entry point to a cluster. Create one client per process and cluster, and share it; it is thread-safe. The client discovers the nodes
+/// and partition leaders and follows leader changes. Producers and consumers have their own connections. Dispose them before the client.
 /// </summary>
 public sealed class GoQueueClient : IAsyncDisposable
 {
@@ -38,62 +37,66 @@ public sealed class GoQueueClient : IAsyncDisposable
         catalog = new TopicCatalog(caller, options);
     }
 
-    /// <summary>Topics and offsets.</summary>
+    /// <summary>Manages topics and offsets.</summary>
     public GoQueueAdmin Admin { get; }
 
-    /// <summary>Nodes, replicas and leaders.</summary>
+    /// <summary>Manages nodes, replicas and leaders.</summary>
     public GoQueueClusterAdmin Cluster { get; }
 
-    /// <summary>What each node says of itself, and settings that change while nodes run.</summary>
+    /// <summary>Reads node status and manages dynamic settings.</summary>
     public GoQueueNodeAdmin Nodes { get; }
 
-    /// <summary>API keys, and who may do what.</summary>
+    /// <summary>Manages API keys and ACLs.</summary>
     public GoQueueAccessAdmin Access { get; }
 
-    /// <summary>Those who share the cluster, for admins.</summary>
+    /// <summary>Manages tenants and quotas. Requires the admin role.</summary>
     public GoQueueTenantAdmin Tenants { get; }
 
-    /// <summary>Consumer groups: where they stand, and moving them.</summary>
+    /// <summary>Describes consumer groups and manages their offsets.</summary>
     public GoQueueGroupAdmin Groups { get; }
 
-    /// <summary>Looking for messages without taking them.</summary>
+    /// <summary>Searches messages without consuming them.</summary>
     public GoQueueMessages Messages { get; }
 
-    /// <summary>Messages that groups gave up, and sending them again.</summary>
+    /// <summary>Reads and redrives dead-lettered messages.</summary>
     public GoQueueDeadLetters DeadLetters { get; }
 
-    /// <summary>Sending them again as jobs of the cluster.</summary>
+    /// <summary>Redrives dead-lettered messages as cluster jobs.</summary>
     public GoQueueRedrives Redrives { get; }
 
-    /// <summary>Messages that are delivered later.</summary>
+    /// <summary>Publishes and manages delayed messages.</summary>
     public GoQueueDelayed Delayed { get; }
 
-    /// <summary>Messages that are published again and again.</summary>
+    /// <summary>Manages recurring schedules.</summary>
     public GoQueueSchedules Schedules { get; }
 
-    /// <summary>The formats of messages.</summary>
+    /// <summary>The schema registry.</summary>
     public GoQueueSchemas Schemas { get; }
 
-    /// <summary>Messages, acknowledgements and positions that happen together or not at all.</summary>
+    /// <summary>Runs transactions, which apply publishes, acknowledgements and offset commits atomically.</summary>
     public GoQueueTransactions Transactions { get; }
 
-    /// <summary>What happened to messages.</summary>
+    /// <summary>Queries message traces.</summary>
     public GoQueueTraces Traces { get; }
 
-    /// <summary>A client with these options. Nothing is sent yet: the first call opens a connection, and says so when it cannot.</summary>
-    /// <exception cref="ArgumentException">An option is outside its bounds, or a file of TLS cannot be used; the message says what to do.</exception>
+    /// <summary>Creates a client without connecting. The first call opens a connection and reports any connection error.</summary>
+    /// <exception cref="ArgumentException">
+    /// An option is out of range, or a TLS file is unusable. The message explains how to fix it.
+    /// </exception>
     public static GoQueueClient Connect(GoQueueClientOptions options)
     {
         IReadOnlyList<Uri> addresses = options.Validate();
         return new GoQueueClient(options.WithFilesRead(), addresses);
     }
 
-    /// <summary>A client with default options for <paramref name="address"/>; see <see cref="GoQueueClientOptions.Address"/>.</summary>
+    /// <summary>
+    /// Creates a client with default options for <paramref name="address"/>; see <see cref="GoQueueClientOptions.Address"/>.
+    /// </summary>
     public static GoQueueClient Connect(string address) => Connect(new GoQueueClientOptions { Address = address });
 
-    /// <summary>A new producer. Dispose it to send what it holds; see <see cref="GoQueueProducer"/>.</summary>
-    /// <param name="producer">Null for the defaults.</param>
-    /// <exception cref="ArgumentException">An option is outside its bounds; all mistakes are named.</exception>
+    /// <summary>Creates a <see cref="GoQueueProducer"/>. Dispose it to send its buffered messages.</summary>
+    /// <param name="producer">The options, or null for the defaults.</param>
+    /// <exception cref="ArgumentException">An option is out of range. The message lists all invalid options.</exception>
     public GoQueueProducer CreateProducer(ProducerOptions? producer = null)
     {
         ObjectDisposedException.ThrowIf(Volatile.Read(ref disposed) != 0, this);
@@ -102,8 +105,8 @@ public sealed class GoQueueClient : IAsyncDisposable
         return new GoQueueProducer(new ProducerContext(options, checkedOptions, Admin, catalog, caller.Nodes));
     }
 
-    /// <summary>A new consumer. It reads nothing until it is enumerated; see <see cref="GoQueueConsumer"/>.</summary>
-    /// <exception cref="ArgumentException">An option is outside its bounds; all mistakes are named.</exception>
+    /// <summary>Creates a <see cref="GoQueueConsumer"/>. It reads nothing until it is enumerated.</summary>
+    /// <exception cref="ArgumentException">An option is out of range. The message lists all invalid options.</exception>
     public GoQueueConsumer CreateConsumer(ConsumerOptions consumer)
     {
         ObjectDisposedException.ThrowIf(Volatile.Read(ref disposed) != 0, this);
@@ -111,8 +114,11 @@ public sealed class GoQueueClient : IAsyncDisposable
         return new GoQueueConsumer(options, consumer, Admin, catalog, caller.Nodes);
     }
 
-    /// <summary>A new consumer that shares the messages of topics with the others of its group. It takes nothing until it is enumerated or run; see <see cref="GoQueueGroupConsumer"/>.</summary>
-    /// <exception cref="ArgumentException">An option is outside its bounds; all mistakes are named.</exception>
+    /// <summary>
+    /// Creates a <see cref="GoQueueGroupConsumer"/>, which shares the messages of topics with the other consumers of its group. It receives
+    /// nothing until it is enumerated or run.
+    /// </summary>
+    /// <exception cref="ArgumentException">An option is out of range. The message lists all invalid options.</exception>
     public GoQueueGroupConsumer CreateGroupConsumer(GroupConsumerOptions consumer)
     {
         ObjectDisposedException.ThrowIf(Volatile.Read(ref disposed) != 0, this);
@@ -120,7 +126,9 @@ public sealed class GoQueueClient : IAsyncDisposable
         return new GoQueueGroupConsumer(new GroupContext(options, consumer, catalog, caller) { Transactions = Transactions });
     }
 
-    /// <summary>Closes the connections of administrative calls. Producers and consumers are disposed on their own, before.</summary>
+    /// <summary>
+    /// Closes the connections used for administrative calls. Dispose producers and consumers separately, before the client.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref disposed, 1) == 0)

@@ -6,47 +6,56 @@ using GoQueue.Client.Transport.Tls;
 
 namespace GoQueue.Client;
 
-/// <summary>How a client reaches a broker. Checked by <see cref="GoQueueClient.Connect(GoQueueClientOptions)"/>.</summary>
+/// <summary>Connection options of a client. Validated by <see cref="GoQueueClient.Connect(GoQueueClientOptions)"/>.</summary>
 public sealed record GoQueueClientOptions
 {
     /// <summary>
-    /// The gRPC address of a node: <c>host:port</c> or <c>http://host:port</c> for HTTP/2 without TLS, <c>https://host:port</c> for TLS. Without a
-    /// port, 9000. An IPv6 address with a port stands in brackets. Several nodes of one cluster, separated by commas, all with or all without TLS: the first that answers tells of the others, so
-    /// more than one is for when a node is down at the start.
+    /// The gRPC address of a node: <c>host:port</c> or <c>http://host:port</c> for HTTP/2 without TLS, or <c>https://host:port</c> for TLS.
+    /// The default port is 9000. Enclose an IPv6 address in brackets if it has a port. To list several nodes of one cluster, separate them
+    /// with commas; either all or none must use TLS. The client discovers the other nodes from the first that responds, so extra addresses
+    /// help only if a node is down at startup.
     /// </summary>
     public required string Address { get; init; }
 
     /// <summary>Sent as the user agent, so that an operator can tell clients apart. Printable ASCII. Default <c>goqueue-dotnet</c>.</summary>
     public string ClientId { get; init; } = "goqueue-dotnet";
 
-    /// <summary>Proves who this client is, where the cluster asks. Null: nothing is sent. Without TLS everybody on the way can read it.</summary>
+    /// <summary>
+    /// The credential used to authenticate, if the cluster requires one. Null sends none. Without TLS, the credential is sent in clear
+    /// text.
+    /// </summary>
     public GoQueueCredential? Credential { get; init; }
 
     /// <summary>
-    /// Time for one administrative call, and the longest wait for the answer to one batch before its stream is given up and opened again.
-    /// Default 30 s; above zero, at most a day.
+    /// The timeout of one administrative call. It also limits the wait for the response to a batch, after which the client reopens the
+    /// stream. Default 30 s; above zero, at most a day.
     /// </summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Time for opening a connection, TLS included. Default 5 s; above zero, at most a day.</summary>
+    /// <summary>The timeout for opening a connection, including the TLS handshake. Default 5 s; above zero, at most a day.</summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>What is known about a topic is asked for again when it is older than this and used. Default 5 minutes; above zero.</summary>
+    /// <summary>Topic metadata older than this is refreshed on its next use. Default 5 minutes; above zero.</summary>
     public TimeSpan MetadataMaxAge { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>First pause before something is tried again; doubles up to <see cref="RetryBackoffMax"/>, each time drawn between half and whole. Default 50 ms.</summary>
+    /// <summary>
+    /// The initial retry backoff. It doubles up to <see cref="RetryBackoffMax"/>, and each wait is randomized between half and all of it.
+    /// Default 50 ms.
+    /// </summary>
     public TimeSpan RetryBackoff { get; init; } = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Longest pause between two tries. Default 2 s; at least <see cref="RetryBackoff"/>.</summary>
+    /// <summary>The maximum retry backoff. Default 2 s; at least <see cref="RetryBackoff"/>.</summary>
     public TimeSpan RetryBackoffMax { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>Authority and certificate of this client in files; only for <c>https</c> addresses. Default: the authorities that the system trusts, and no certificate.</summary>
+    /// <summary>
+    /// The CA and client certificate files, for <c>https</c> addresses only. Default: the system's trusted CAs and no client certificate.
+    /// </summary>
     public TlsFiles? TlsFiles { get; init; }
 
-    /// <summary>Instead of <see cref="TlsFiles"/>: certificates and checks in the framework's own terms.</summary>
+    /// <summary>An alternative to <see cref="TlsFiles"/> that configures certificates and validation with the .NET TLS options.</summary>
     public SslClientAuthenticationOptions? Tls { get; init; }
 
-    /// <summary>The clock of every timer, deadline and timestamp of this client. Default the system's.</summary>
+    /// <summary>The clock for all timers, deadlines and timestamps of this client. Default: the system clock.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>

@@ -3,8 +3,8 @@ using System.Text;
 namespace GoQueue.Client;
 
 /// <summary>
-/// What proves who a client is: an API key, or a token of an issuer that the cluster trusts. It is asked for at each call and each new stream, so a key that was rotated or a token that was renewed is
-/// taken up without a restart. It never shows in <see cref="ToString"/>.
+/// A credential that authenticates a client: an API key, or a token from an issuer that the cluster trusts. The client reads it for each
+/// call and each new stream, so a rotated key or renewed token takes effect without a restart. <see cref="ToString"/> never reveals it.
 /// </summary>
 public sealed class GoQueueCredential
 {
@@ -14,19 +14,21 @@ public sealed class GoQueueCredential
 
     private GoQueueCredential(Func<string> get) => this.get = get;
 
-    /// <summary>Always the same one.</summary>
-    /// <exception cref="ArgumentException">It is no key and no token.</exception>
+    /// <summary>Creates a fixed credential.</summary>
+    /// <exception cref="ArgumentException">The value is neither an API key nor a token.</exception>
     public static GoQueueCredential Of(string keyOrToken)
     {
         string one = Checked(keyOrToken, nameof(keyOrToken));
         return new GoQueueCredential(() => one);
     }
 
-    /// <summary>Asks your code, which has it at hand: it is called often, and from any thread.</summary>
+    /// <summary>
+    /// Creates a credential from a callback. The callback is invoked often and from any thread, so it should return a cached value.
+    /// </summary>
     public static GoQueueCredential From(Func<string> keyOrToken) => new(() => Checked(keyOrToken(), nameof(keyOrToken)));
 
-    /// <summary>The first line of a file that is not empty. It is read again when the file has changed.</summary>
-    /// <param name="path">Readable by nobody else, best.</param>
+    /// <summary>Creates a credential from the first non-empty line of a file. The file is read again when it changes.</summary>
+    /// <param name="path">The file path. The file should be readable only by its owner.</param>
     public static GoQueueCredential FromFile(string path)
     {
         (DateTime Written, string Value) known = default;
@@ -46,12 +48,12 @@ public sealed class GoQueueCredential
         });
     }
 
-    /// <summary>Whether there is one now.</summary>
-    /// <exception cref="ArgumentException">What is there is no key and no token.</exception>
+    /// <summary>Verifies that a well-formed credential is currently available.</summary>
+    /// <exception cref="ArgumentException">The value is neither an API key nor a token.</exception>
     /// <exception cref="IOException">The file cannot be read.</exception>
     public void Check() => get();
 
-    /// <summary>Says nothing of it.</summary>
+    /// <summary>Returns a placeholder instead of the credential.</summary>
     public override string ToString() => "(hidden)";
 
     /// <summary>The header that carries it.</summary>

@@ -4,7 +4,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Client;
 
-/// <summary>A request that was refused or could not be carried out. The message says what happened and what to do next.</summary>
+/// <summary>A request was rejected or could not be completed. The message describes the cause and the recommended action.</summary>
 public sealed class GoQueueException : Exception
 {
     internal GoQueueException(ErrorCode code, string detail, Exception? cause = null)
@@ -14,19 +14,21 @@ public sealed class GoQueueException : Exception
         Detail = detail;
     }
 
-    /// <summary>Why; the numbers and names are stable.</summary>
+    /// <summary>The error code. Its numbers and names are stable.</summary>
     public ErrorCode Code { get; }
 
-    /// <summary>True when the same request may succeed later without being changed.</summary>
+    /// <summary>Whether the same request may succeed if it is retried unchanged.</summary>
     public bool IsRetriable => ErrorCodes.IsRetriable(Code);
 
-    /// <summary>What was expected, what was seen, and the ids needed to find it.</summary>
+    /// <summary>The details of the error: the expected and actual values and the relevant ids.</summary>
     public string Detail { get; }
 
-    /// <summary>One sentence on what to do next.</summary>
+    /// <summary>The recommended action, in one sentence.</summary>
     public string Advice => Errors.Advice.For(Code);
 
-    /// <summary>With <see cref="ErrorCode.LogTruncated"/> of a consumer: what was taken back, and where to go on.</summary>
+    /// <summary>
+    /// For a consumer's <see cref="ErrorCode.LogTruncated"/> error: the truncated range and the offset at which to resume.
+    /// </summary>
     public LogTruncation? Truncation { get; init; }
 
     /// <summary>With <see cref="ErrorCode.NotLeader"/> and <see cref="ErrorCode.FencedLeaderEpoch"/>: who leads, if that node knows.</summary>

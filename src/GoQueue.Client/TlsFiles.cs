@@ -1,15 +1,15 @@
 namespace GoQueue.Client;
 
-/// <summary>Files for connections with TLS, read when the client is made. All may be left out.</summary>
+/// <summary>The files for TLS connections, read when the client is created. All are optional.</summary>
 public sealed record TlsFiles
 {
-    /// <summary>PEM of the authorities that certify the nodes, instead of those that the system trusts.</summary>
+    /// <summary>A PEM file with the CA certificates that verify the nodes, instead of the system's trusted CAs.</summary>
     public string? Authority { get; init; }
 
-    /// <summary>A certificate to show to the nodes: PEM with its intermediates, or PFX.</summary>
+    /// <summary>The client certificate for mutual TLS (mTLS): a PEM file with its intermediates, or a PFX file.</summary>
     public string? Certificate { get; init; }
 
-    /// <summary>PEM of its private key, when that is not in the same file.</summary>
+    /// <summary>A PEM file with the private key, if the key is not in the certificate file.</summary>
     public string? Key { get; init; }
 
     /// <summary>A file whose first line is the password of the key or of the PFX file.</summary>

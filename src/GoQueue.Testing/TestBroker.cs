@@ -7,8 +7,8 @@ using GoQueue.Server.Hosting;
 namespace GoQueue.Testing;
 
 /// <summary>
-/// A broker in this process, the same that runs in production: it listens on free ports of loopback, and its data is in a temporary folder that is deleted at the end. Any number of them can run
-/// side by side. Every member is safe from any thread.
+/// An in-process broker for tests that runs the production server code. It listens on free loopback ports and stores its data in a
+/// temporary directory, which is deleted on disposal. Any number of test brokers can run concurrently. All members are thread-safe.
 /// </summary>
 public sealed class TestBroker : IAsyncDisposable
 {
@@ -35,26 +35,26 @@ public sealed class TestBroker : IAsyncDisposable
         Client = GoQueueClient.Connect(new GoQueueClientOptions { Address = GrpcAddress, Time = Time });
     }
 
-    /// <summary>A client of this broker, disposed with it.</summary>
+    /// <summary>A client connected to this broker. It is disposed with the broker.</summary>
     public GoQueueClient Client { get; }
 
     /// <summary><c>host:port</c> for gRPC clients.</summary>
     public string GrpcAddress => host.Addresses.Grpc.ToString();
 
-    /// <summary>Where the REST interface is.</summary>
+    /// <summary>The base address of the REST API.</summary>
     public Uri HttpAddress => new($"http://{host.Addresses.Http}");
 
-    /// <summary>Where the metrics are.</summary>
+    /// <summary>The address of the metrics endpoint.</summary>
     public Uri MetricsAddress => new($"http://{host.Addresses.Metrics}/metrics");
 
     /// <summary>
-    /// The time of day as the broker sees it. Give it to clients of your own (<see cref="GoQueueClientOptions.Time"/>), so that their messages bear the time to which
-    /// <see cref="AdvanceAsync"/> has moved. Its timers run in real time.
+    /// The broker's wall clock. Pass it to your own clients (<see cref="GoQueueClientOptions.Time"/>) so that their message timestamps
+    /// follow <see cref="AdvanceAsync"/>. Its timers run in real time.
     /// </summary>
     public TimeProvider Time => clock.Wall;
 
-    /// <summary>Starts a broker; it takes requests when this returns.</summary>
-    /// <exception cref="ArgumentException">A setting is not known or out of its bounds.</exception>
+    /// <summary>Starts a broker, which accepts requests once this method completes.</summary>
+    /// <exception cref="ArgumentException">A setting is unknown or out of range.</exception>
     public static async Task<TestBroker> StartAsync(TestBrokerOptions? options = null, CancellationToken cancellationToken = default)
     {
         options ??= new TestBrokerOptions();
@@ -78,12 +78,12 @@ public sealed class TestBroker : IAsyncDisposable
     }
 
     /// <summary>
-    /// Moves the broker's clock ahead, and returns when everything has happened that was due until then: delayed messages and those of schedules are delivered, leases and transactions that
-    /// ran out are taken back. Connections and members of groups live in real time and notice nothing.
+    /// Advances the broker's clock and waits for all work that becomes due: delayed and scheduled messages are delivered, expired leases
+    /// are released, and timed-out transactions are aborted. Connections and group sessions run in real time and are not affected.
     /// </summary>
-    /// <param name="time">Not negative.</param>
-    /// <param name="cancellationToken">The clock may have moved a part of the way.</param>
-    /// <exception cref="TimeoutException">The broker was not done with something after 30 s of real time.</exception>
+    /// <param name="time">The amount of time, which must not be negative.</param>
+    /// <param name="cancellationToken">Cancels the call. The clock may already have advanced partway.</param>
+    /// <exception cref="TimeoutException">The broker did not finish the due work within 30 s of real time.</exception>
     public async Task AdvanceAsync(TimeSpan time, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(time, TimeSpan.Zero);

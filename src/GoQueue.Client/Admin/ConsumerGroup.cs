@@ -1,95 +1,100 @@
 namespace GoQueue.Client;
 
-/// <summary>What a group does now.</summary>
+/// <summary>The state of a consumer group.</summary>
 public enum ConsumerGroupState
 {
-    /// <summary>Nobody has joined; positions are kept. A shared group needs nobody to join.</summary>
+    /// <summary>The group has no members, and its committed offsets are kept. Consumers of a shared group do not need to join.</summary>
     Empty,
 
-    /// <summary>Every member has what it is to have.</summary>
+    /// <summary>Every member has its target assignment.</summary>
     Stable,
 
-    /// <summary>Some partitions are on their way to another member; the others are read on.</summary>
+    /// <summary>Some partitions are moving to another member. Consumption of the other partitions continues.</summary>
     Rebalancing,
 
-    /// <summary>Delivers nothing until it is resumed.</summary>
+    /// <summary>The group receives no messages until it is resumed.</summary>
     Paused,
 }
 
-/// <summary>A consumer group in a list.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Type">How it divides its work.</param>
-/// <param name="State">What it does now.</param>
-/// <param name="Members">Consumers that have joined.</param>
+/// <summary>A summary of a consumer group.</summary>
+/// <param name="Name">The group name.</param>
+/// <param name="Type">Whether the group is shared or exclusive.</param>
+/// <param name="State">The current state.</param>
+/// <param name="Members">The number of members.</param>
 public sealed record ConsumerGroup(string Name, ConsumerGroupType Type, ConsumerGroupState State, int Members);
 
-/// <summary>A consumer group with its members and positions.</summary>
+/// <summary>A consumer group with its members and offsets.</summary>
 public sealed record ConsumerGroupDescription
 {
-    /// <summary>Its name.</summary>
+    /// <summary>The group name.</summary>
     public required string Name { get; init; }
 
-    /// <summary>How it divides its work.</summary>
+    /// <summary>Whether the group is shared or exclusive.</summary>
     public required ConsumerGroupType Type { get; init; }
 
-    /// <summary>What it does now.</summary>
+    /// <summary>The current state.</summary>
     public required ConsumerGroupState State { get; init; }
 
-    /// <summary>Raised by every change of members and owners.</summary>
+    /// <summary>The group epoch, incremented by every change of membership or partition ownership.</summary>
     public required int Epoch { get; init; }
 
-    /// <summary>How an exclusive group spreads partitions.</summary>
+    /// <summary>The partition assignment strategy of an exclusive group.</summary>
     public required PartitionAssignor Assignor { get; init; }
 
-    /// <summary>Whether later messages of a key wait while earlier ones are worked on.</summary>
+    /// <summary>Whether later messages of a key wait while earlier ones are in flight.</summary>
     public bool KeepsKeyOrder { get; init; }
 
-    /// <summary>Id of the node that coordinates it; null while none does.</summary>
+    /// <summary>The id of the coordinator node, or null while the group has no coordinator.</summary>
     public string? Coordinator { get; init; }
 
-    /// <summary>Why partitions were last moved, in a sentence; null when they never were.</summary>
+    /// <summary>A human-readable reason for the last rebalance, or null if there has been none.</summary>
     public string? LastRebalance { get; init; }
 
-    /// <summary>When that was.</summary>
+    /// <summary>The time of the last rebalance.</summary>
     public DateTimeOffset? LastRebalanceAt { get; init; }
 
-    /// <summary>Consumers that have joined.</summary>
+    /// <summary>The members of the group.</summary>
     public required IReadOnlyList<ConsumerGroupMember> Members { get; init; }
 
-    /// <summary>Where it stands in every partition that it reads.</summary>
+    /// <summary>The group's committed offset and lag in each partition that it consumes.</summary>
     public required IReadOnlyList<ConsumerGroupPosition> Positions { get; init; }
 }
 
-/// <summary>A consumer that has joined a group.</summary>
-/// <param name="Id">Given by the server.</param>
-/// <param name="InstanceId">Given by itself, when it is to outlive its process.</param>
-/// <param name="Host">Where it came from.</param>
-/// <param name="Epoch">The group's epoch that it has reached.</param>
-/// <param name="Topics">What it wants to read.</param>
-/// <param name="Assignment">What it reads.</param>
+/// <summary>A member of a consumer group.</summary>
+/// <param name="Id">The member id, assigned by the server.</param>
+/// <param name="InstanceId">The id of a static member, chosen by the consumer and stable across restarts.</param>
+/// <param name="Host">The host that the member connected from.</param>
+/// <param name="Epoch">The group epoch that the member has reached.</param>
+/// <param name="Topics">The topics that the member subscribes to.</param>
+/// <param name="Assignment">The partitions assigned to the member.</param>
 public sealed record ConsumerGroupMember(string Id, string? InstanceId, string Host, int Epoch, IReadOnlyList<string> Topics, IReadOnlyList<PartitionName> Assignment)
 {
-    /// <summary>Name and version of its client, as that said them when it joined; null when it said nothing.</summary>
+    /// <summary>The client name and version reported on joining, or null if none was reported.</summary>
     public string? Client { get; init; }
 }
 
-/// <summary>Where a group stands in a partition.</summary>
+/// <summary>A group's committed offset and lag in one partition.</summary>
 /// <param name="Partition">The partition.</param>
-/// <param name="Member">Who reads it; null for nobody, or everybody.</param>
-/// <param name="Committed">Everything before it is done; null when the group has not read here, or nobody can say now.</param>
-/// <param name="End">Where the partition ends.</param>
-/// <param name="Lag">Messages that are not done, those in work among them.</param>
-/// <param name="LagAge">Age of the oldest of them.</param>
-/// <param name="InFlight">Messages that consumers have now.</param>
-/// <param name="Error">Why the figures are missing; null when they are there.</param>
+/// <param name="Member">The assigned member. Null if the partition is unassigned or the group is shared.</param>
+/// <param name="Committed">
+/// The committed offset: all earlier messages are processed. Null if the group has not read this partition or the offset is unavailable.
+/// </param>
+/// <param name="End">The end offset of the partition.</param>
+/// <param name="Lag">The number of unprocessed messages, including those in flight.</param>
+/// <param name="LagAge">The age of the oldest unprocessed message.</param>
+/// <param name="InFlight">The number of messages currently leased to consumers.</param>
+/// <param name="Error">Why the statistics are missing, or null if they are present.</param>
 public sealed record ConsumerGroupPosition(PartitionName Partition, string? Member, long? Committed, long End, long Lag, TimeSpan LagAge, int InFlight, string? Error)
 {
-    /// <summary>Why messages that were given up are not among the dead letters yet, such as a full disk; null when none waits for that. They stay in the partition and are tried again.</summary>
+    /// <summary>
+    /// Why failed messages could not be moved to the dead-letter topic yet, for example a full disk. They stay in the partition, and the
+    /// broker retries. Null if no message is waiting to be moved.
+    /// </summary>
     public string? DeadLetterError { get; init; }
 }
 
-/// <summary>A group's position before and after a reset.</summary>
-/// <param name="Partition">Number of the partition.</param>
-/// <param name="From">Null when the group had no position there.</param>
+/// <summary>A group's committed offset before and after a reset.</summary>
+/// <param name="Partition">The partition number.</param>
+/// <param name="From">The previous offset, or null if the group had none.</param>
 /// <param name="To">The next offset to read.</param>
 public sealed record PositionMove(int Partition, long? From, long To);

@@ -1,35 +1,37 @@
 namespace GoQueue.Client;
 
-/// <summary>What a group has done with a message.</summary>
+/// <summary>The delivery state of a message in a consumer group.</summary>
 public enum ConsumerGroupMessageState
 {
-    /// <summary>The group has not read in this partition.</summary>
+    /// <summary>The group has not read this partition.</summary>
     NotRead,
 
-    /// <summary>It waits for its first delivery.</summary>
+    /// <summary>The message awaits its first delivery.</summary>
     Waiting,
 
-    /// <summary>A consumer has it.</summary>
+    /// <summary>The message is in flight: it is leased to a consumer.</summary>
     InWork,
 
-    /// <summary>It failed and is delivered again.</summary>
+    /// <summary>The message failed and awaits redelivery.</summary>
     Retrying,
 
-    /// <summary>It was acknowledged or given up.</summary>
+    /// <summary>The message was acknowledged, dead-lettered, discarded, or skipped by an offset reset.</summary>
     Done,
 }
 
-/// <summary>Where a message is for one group.</summary>
-/// <param name="State">What the group has done with it.</param>
-/// <param name="Consumer">Who has it, as it named itself; null for nobody, and for who has no name.</param>
-/// <param name="Attempt">The delivery that is in work; of one that comes again its failures so far.</param>
-/// <param name="LeaseLeft">How long the consumer has it yet; null as long as it has the partition.</param>
-/// <param name="RetryAt">When it comes again.</param>
+/// <summary>The delivery status of a message in one consumer group.</summary>
+/// <param name="State">The delivery state.</param>
+/// <param name="Consumer">
+/// The self-reported name of the consumer that holds the lease. Null if there is no lease or the consumer has no name.
+/// </param>
+/// <param name="Attempt">The current attempt or, for a message that awaits redelivery, the number of failures so far.</param>
+/// <param name="LeaseLeft">The remaining lease time. Null if the lease lasts as long as the consumer owns the partition.</param>
+/// <param name="RetryAt">When the message will be redelivered.</param>
 public sealed record ConsumerGroupMessage(ConsumerGroupMessageState State, string? Consumer, int Attempt, TimeSpan? LeaseLeft, DateTimeOffset? RetryAt)
 {
-    /// <summary>When a reset moved the group past it. Null when none did, or no node has a record of that any more.</summary>
+    /// <summary>When an offset reset skipped the message. Null if no reset did, or if no node still has a record of the reset.</summary>
     public DateTimeOffset? SkippedAt { get; init; }
 
-    /// <summary>Who asked for that reset: a user, or an address. Null when that is not known.</summary>
+    /// <summary>The user or client address that requested the reset, or null if unknown.</summary>
     public string? SkippedBy { get; init; }
 }

@@ -2,13 +2,15 @@ using GoQueue.Contracts.V1;
 
 namespace GoQueue.Client;
 
-/// <summary>A topic that was deleted and can be restored.</summary>
-/// <param name="Name">The name that it had; another topic may have it now.</param>
-/// <param name="Id">32 hexadecimal digits. Topics of one name may have been deleted one after the other.</param>
-/// <param name="Partitions">How many it has.</param>
-/// <param name="Deleted">When it was deleted.</param>
-/// <param name="KeptUntil">It is removed for good then, or earlier when a node that has some of it is out of disk space.</param>
-/// <param name="Configuration">Its settings, all set.</param>
+/// <summary>A deleted topic that can be restored.</summary>
+/// <param name="Name">The name of the deleted topic. Another topic may now use this name.</param>
+/// <param name="Id">The topic id, 32 hexadecimal digits. It distinguishes deleted topics with the same name.</param>
+/// <param name="Partitions">The number of partitions.</param>
+/// <param name="Deleted">When the topic was deleted.</param>
+/// <param name="KeptUntil">
+/// When the topic is permanently removed. It is removed earlier if a node with one of its replicas runs out of disk space.
+/// </param>
+/// <param name="Configuration">The topic's settings, with every property set.</param>
 public sealed record DeletedTopicDescription(string Name, string Id, int Partitions, DateTimeOffset Deleted, DateTimeOffset KeptUntil, TopicConfiguration Configuration)
 {
     internal static DeletedTopicDescription FromWire(DeletedTopic topic) => new(

@@ -4,8 +4,9 @@ using GoQueue.Contracts.V1;
 namespace GoQueue.Client;
 
 /// <summary>
-/// API keys and the rules of who may do what; for admins. Requests and answers are the messages of the protocol (proto/goqueue/v1/access.proto). Safe to use from any thread. Failures are
-/// <see cref="GoQueueException"/>; a cancelled token throws <see cref="OperationCanceledException"/>.
+/// Manages API keys and ACLs. Requires the admin role. Requests and responses are the protocol messages in proto/goqueue/v1/access.proto.
+/// This class is thread-safe. Failures throw <see cref="GoQueueException"/>. A cancelled token throws
+/// <see cref="OperationCanceledException"/>.
 /// </summary>
 public sealed class GoQueueAccessAdmin
 {
@@ -15,35 +16,43 @@ public sealed class GoQueueAccessAdmin
 
     internal GoQueueAccessAdmin(ClusterCaller caller) => this.caller = caller;
 
-    /// <summary>Makes a key. Its secret is in the answer and cannot be asked for again. Codes: InvalidArgument.</summary>
+    /// <summary>Creates an API key. The secret is returned only in this response. Error codes: InvalidArgument.</summary>
     public Task<CreateKeyResponse> CreateKeyAsync(CreateKeyRequest request, CancellationToken cancellationToken = default) =>
         caller.CallAsync(Service + "CreateKey", request, CreateKeyResponse.Parser, isRepeatable: false, cancellationToken);
 
-    /// <summary>All keys, without their secrets.</summary>
+    /// <summary>Lists all API keys, without their secrets.</summary>
     public Task<ListKeysResponse> ListKeysAsync(CancellationToken cancellationToken = default) =>
         caller.CallAsync(Service + "ListKeys", new ListKeysRequest(), ListKeysResponse.Parser, isRepeatable: true, cancellationToken);
 
-    /// <summary>Makes another key with the same rights; the old one counts for a while longer. Codes: InvalidArgument.</summary>
+    /// <summary>
+    /// Creates a new key with the same permissions. The old key stays valid for an overlap period. Error codes: InvalidArgument.
+    /// </summary>
     public Task<RotateKeyResponse> RotateKeyAsync(RotateKeyRequest request, CancellationToken cancellationToken = default) =>
         caller.CallAsync(Service + "RotateKey", request, RotateKeyResponse.Parser, isRepeatable: false, cancellationToken);
 
-    /// <summary>The key counts no more. Codes: PreconditionFailed when there is none, or when it is the last admin's and that is not said to be meant.</summary>
+    /// <summary>
+    /// Revokes an API key. Fails with PreconditionFailed if the key does not exist, or if it is the last admin's key and <c>Force</c> is
+    /// not set.
+    /// </summary>
     public Task<RevokeKeyResponse> RevokeKeyAsync(RevokeKeyRequest request, CancellationToken cancellationToken = default) =>
         caller.CallAsync(Service + "RevokeKey", request, RevokeKeyResponse.Parser, isRepeatable: false, cancellationToken);
 
-    /// <summary>Adds rules, all of them or none. Codes: InvalidArgument.</summary>
+    /// <summary>Adds ACLs atomically. Error codes: InvalidArgument.</summary>
     public Task<AddRulesResponse> AddRulesAsync(AddRulesRequest request, CancellationToken cancellationToken = default) =>
         caller.CallAsync(Service + "AddRules", request, AddRulesResponse.Parser, isRepeatable: true, cancellationToken);
 
-    /// <summary>All rules, the oldest first.</summary>
+    /// <summary>Lists all ACLs, oldest first.</summary>
     public Task<ListRulesResponse> ListRulesAsync(CancellationToken cancellationToken = default) =>
         caller.CallAsync(Service + "ListRules", new ListRulesRequest(), ListRulesResponse.Parser, isRepeatable: true, cancellationToken);
 
-    /// <summary>Removes a rule. Codes: PreconditionFailed when there is none, or when it makes the last admin and that is not said to be meant.</summary>
+    /// <summary>
+    /// Removes an ACL. Fails with PreconditionFailed if the ACL does not exist, or if it grants the last admin that role and <c>Force</c>
+    /// is not set.
+    /// </summary>
     public Task<RemoveRuleResponse> RemoveRuleAsync(RemoveRuleRequest request, CancellationToken cancellationToken = default) =>
         caller.CallAsync(Service + "RemoveRule", request, RemoveRuleResponse.Parser, isRepeatable: false, cancellationToken);
 
-    /// <summary>Whether somebody may do something, and which rule says so.</summary>
+    /// <summary>Reports whether a user may perform an action, and which ACL decides.</summary>
     public Task<TestRulesResponse> TestRulesAsync(TestRulesRequest request, CancellationToken cancellationToken = default) =>
         caller.CallAsync(Service + "TestRules", request, TestRulesResponse.Parser, isRepeatable: true, cancellationToken);
 }

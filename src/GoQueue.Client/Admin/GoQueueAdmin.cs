@@ -4,9 +4,9 @@ using GoQueue.Contracts.V1;
 namespace GoQueue.Client;
 
 /// <summary>
-/// Topics and offsets. Every method makes one call within <see cref="GoQueueClientOptions.RequestTimeout"/>, at
-/// any node, at another one when that cannot be reached, and is safe to use from any thread.
-/// Failures are <see cref="GoQueueException"/>; a cancelled token throws <see cref="OperationCanceledException"/>, and the call may still take effect.
+/// Manages topics and offsets. Each method makes one call within <see cref="GoQueueClientOptions.RequestTimeout"/>. The call goes to any
+/// node, and to another node if the first is unreachable. This class is thread-safe. Failures throw <see cref="GoQueueException"/>. A
+/// cancelled token throws <see cref="OperationCanceledException"/>, and the call may still take effect.
 /// </summary>
 public sealed class GoQueueAdmin
 {
@@ -17,11 +17,11 @@ public sealed class GoQueueAdmin
         this.caller = caller;
     }
 
-    /// <summary>Creates a topic. Codes: InvalidTopicName, TopicAlreadyExists, InvalidPartitionCount, InvalidConfiguration.</summary>
-    /// <param name="name">1 to 249 characters of <c>A-Z a-z 0-9 . _ -</c>.</param>
-    /// <param name="partitions">1 to 10000; 0 for the server's default, 3.</param>
-    /// <param name="configuration">Settings; null fields take the server's defaults.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Creates a topic. Error codes: InvalidTopicName, TopicAlreadyExists, InvalidPartitionCount, InvalidConfiguration.</summary>
+    /// <param name="name">1 to 249 characters from <c>A-Z a-z 0-9 . _ -</c>.</param>
+    /// <param name="partitions">The number of partitions, 1 to 10000. 0 uses the server's default, 3.</param>
+    /// <param name="configuration">The topic settings. Null properties use the server's defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<TopicDescription> CreateTopicAsync(
         string name, int partitions = 0, TopicConfiguration? configuration = null, CancellationToken cancellationToken = default)
     {
@@ -30,13 +30,13 @@ public sealed class GoQueueAdmin
         return TopicMapping.FromWire(answer.Topic);
     }
 
-    /// <summary>All topics, by name.</summary>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Lists all topics, ordered by name.</summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<IReadOnlyList<TopicDescription>> ListTopicsAsync(CancellationToken cancellationToken = default) => ListTopicsAsync(string.Empty, cancellationToken);
 
-    /// <summary>Those with a text in their name.</summary>
-    /// <param name="search">In any case of letters.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Lists the topics whose names contain a text.</summary>
+    /// <param name="search">The text to match, ignoring case.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<TopicDescription>> ListTopicsAsync(string search, CancellationToken cancellationToken = default)
     {
         ListTopicsResponse answer =
@@ -44,15 +44,15 @@ public sealed class GoQueueAdmin
         return [.. answer.Topics.Select(TopicMapping.FromWire)];
     }
 
-    /// <summary>A page of topics with how much they hold and how much they are used. Codes: InvalidArgument.</summary>
-    /// <param name="request">Which ones, and in which order.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Lists one page of topics with their size and activity. Error codes: InvalidArgument.</summary>
+    /// <param name="request">The filters, sort order and page.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<ListTopicStatsResponse> ListTopicStatsAsync(ListTopicStatsRequest request, CancellationToken cancellationToken = default) =>
         await caller.CallAsync("ListTopicStats", request, ListTopicStatsResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false);
 
-    /// <summary>One topic. Codes: UnknownTopic.</summary>
-    /// <param name="name">Name of the topic.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Describes a topic. Error codes: UnknownTopic.</summary>
+    /// <param name="name">The topic name.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<TopicDescription> DescribeTopicAsync(string name, CancellationToken cancellationToken = default)
     {
         GetTopicResponse answer =
@@ -60,11 +60,11 @@ public sealed class GoQueueAdmin
         return TopicMapping.FromWire(answer.Topic) with { Defaults = answer.Defaults is { } defaults ? TopicMapping.FromWire(defaults) : null };
     }
 
-    /// <summary>Changes settings of a topic. Codes: UnknownTopic, InvalidConfiguration, PreconditionFailed.</summary>
-    /// <param name="name">Name of the topic.</param>
-    /// <param name="changes">What to change; null fields stay as they are.</param>
-    /// <param name="expectedVersion">Refuse unless the topic still has this version; null to change it whatever it is.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Changes the settings of a topic. Error codes: UnknownTopic, InvalidConfiguration, PreconditionFailed.</summary>
+    /// <param name="name">The topic name.</param>
+    /// <param name="changes">The settings to change. Null properties are left unchanged.</param>
+    /// <param name="expectedVersion">The call fails unless the topic still has this version. Null skips the check.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<TopicDescription> AlterTopicAsync(
         string name, TopicConfiguration changes, long? expectedVersion = null, CancellationToken cancellationToken = default)
     {
@@ -78,28 +78,31 @@ public sealed class GoQueueAdmin
         return TopicMapping.FromWire(answer.Topic);
     }
 
-    /// <summary>What other settings would change; nothing is changed. Codes: UnknownTopic, InvalidConfiguration.</summary>
-    /// <param name="name">Name of the topic.</param>
-    /// <param name="changes">What to change; null fields stay as they are.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Returns a plan of a settings change without applying it. Error codes: UnknownTopic, InvalidConfiguration.</summary>
+    /// <param name="name">The topic name.</param>
+    /// <param name="changes">The settings to change. Null properties are left unchanged.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<Plan> PlanTopicAlterationAsync(string name, TopicConfiguration changes, CancellationToken cancellationToken = default) =>
         (await caller.CallAsync("AlterTopic", new AlterTopicRequest { Name = name, Settings = TopicMapping.ToWire(changes), DryRun = true }, AlterTopicResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false)).Plan;
 
-    /// <summary>Changes settings of a topic just as a plan has shown it, or nothing. Codes: UnknownTopic, PreconditionFailed when it would be something else by now.</summary>
-    /// <param name="plan">Its id is enough.</param>
-    /// <param name="name">As planned.</param>
-    /// <param name="changes">As planned.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>
+    /// Changes the settings of a topic exactly as planned, or not at all. Error codes: UnknownTopic, PreconditionFailed if the plan is out
+    /// of date.
+    /// </summary>
+    /// <param name="plan">The plan. Only its id is used.</param>
+    /// <param name="name">The same value as in the planning call.</param>
+    /// <param name="changes">The same value as in the planning call.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<TopicDescription> AlterTopicAsync(Plan plan, string name, TopicConfiguration changes, CancellationToken cancellationToken = default)
     {
         AlterTopicRequest request = new() { Name = name, Settings = TopicMapping.ToWire(changes), Plan = plan.Id };
         return TopicMapping.FromWire((await caller.CallAsync("AlterTopic", request, AlterTopicResponse.Parser, isRepeatable: false, cancellationToken).ConfigureAwait(false)).Topic);
     }
 
-    /// <summary>Gives settings of a topic their defaults back. Codes: UnknownTopic, InvalidConfiguration.</summary>
-    /// <param name="name">Name of the topic.</param>
-    /// <param name="settings">Their names, such as <c>retentionMs</c>; all of them or nothing.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Resets topic settings to their defaults, atomically. Error codes: UnknownTopic, InvalidConfiguration.</summary>
+    /// <param name="name">The topic name.</param>
+    /// <param name="settings">The setting names, such as <c>retentionMs</c>.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<TopicDescription> UnsetTopicSettingsAsync(string name, IEnumerable<string> settings, CancellationToken cancellationToken = default)
     {
         AlterTopicRequest request = new() { Name = name, Unset = { settings } };
@@ -108,13 +111,13 @@ public sealed class GoQueueAdmin
     }
 
     /// <summary>
-    /// Adds partitions by halving the widest key ranges; keys of a moved half go to another partition from then on. Codes: UnknownTopic,
-    /// InvalidPartitionCount, PreconditionFailed.
+    /// Adds partitions by splitting the widest key hash ranges in half. Keys in a moved half go to the new partition from then on. Error
+    /// codes: UnknownTopic, InvalidPartitionCount, PreconditionFailed.
     /// </summary>
-    /// <param name="name">Name of the topic.</param>
-    /// <param name="total">Partitions there are to be; more than there are.</param>
-    /// <param name="expectedVersion">Refuse unless the topic still has this version; null to change it whatever it is.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <param name="name">The topic name.</param>
+    /// <param name="total">The new total number of partitions, which must exceed the current number.</param>
+    /// <param name="expectedVersion">The call fails unless the topic still has this version. Null skips the check.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<TopicDescription> AddPartitionsAsync(string name, int total, long? expectedVersion = null, CancellationToken cancellationToken = default)
     {
         AddPartitionsRequest request = new() { Name = name, Total = total };
@@ -127,53 +130,65 @@ public sealed class GoQueueAdmin
         return TopicMapping.FromWire(answer.Topic);
     }
 
-    /// <summary>Where more partitions would be, and which keys would go to them; nothing is changed. Codes: UnknownTopic, InvalidPartitionCount.</summary>
-    /// <param name="name">Name of the topic.</param>
-    /// <param name="total">Partitions there are to be; more than there are.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>
+    /// Returns a plan that shows where new partitions would be placed and which keys they would receive. Changes nothing. Error codes:
+    /// UnknownTopic, InvalidPartitionCount.
+    /// </summary>
+    /// <param name="name">The topic name.</param>
+    /// <param name="total">The new total number of partitions, which must exceed the current number.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<Plan> PlanPartitionsAsync(string name, int total, CancellationToken cancellationToken = default) =>
         (await caller.CallAsync("AddPartitions", new AddPartitionsRequest { Name = name, Total = total, DryRun = true }, AddPartitionsResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false)).Plan;
 
-    /// <summary>Adds partitions just as a plan has shown it, or none. Codes: UnknownTopic, PreconditionFailed when it would be something else by now.</summary>
-    /// <param name="plan">Its id is enough.</param>
-    /// <param name="name">As planned.</param>
-    /// <param name="total">As planned.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>
+    /// Adds partitions exactly as planned, or not at all. Error codes: UnknownTopic, PreconditionFailed if the plan is out of date.
+    /// </summary>
+    /// <param name="plan">The plan. Only its id is used.</param>
+    /// <param name="name">The same value as in the planning call.</param>
+    /// <param name="total">The same value as in the planning call.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<TopicDescription> AddPartitionsAsync(Plan plan, string name, int total, CancellationToken cancellationToken = default)
     {
         AddPartitionsRequest request = new() { Name = name, Total = total, Plan = plan.Id };
         return TopicMapping.FromWire((await caller.CallAsync("AddPartitions", request, AddPartitionsResponse.Parser, isRepeatable: false, cancellationToken).ConfigureAwait(false)).Topic);
     }
 
-    /// <summary>Deletes a topic with all its messages. It can be restored for a time that the cluster sets, a day unless it says otherwise. Codes: UnknownTopic.</summary>
-    /// <param name="name">Name of the topic.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>
+    /// Deletes a topic with all its messages. The topic can be restored for a period that is configured for the cluster, one day by
+    /// default. Error codes: UnknownTopic.
+    /// </summary>
+    /// <param name="name">The topic name.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task DeleteTopicAsync(string name, CancellationToken cancellationToken = default) =>
         await caller.CallAsync("DeleteTopic", new DeleteTopicRequest { Name = name }, DeleteTopicResponse.Parser, isRepeatable: false, cancellationToken).ConfigureAwait(false);
 
-    /// <summary>Deletes a topic as a plan has shown it, and no other one of its name. Codes: UnknownTopic, PreconditionFailed when it was changed meanwhile.</summary>
-    /// <param name="plan">Of <see cref="PlanTopicDeletionAsync"/>.</param>
-    /// <param name="isForGood">Nothing can be restored, and its disk space is free at once.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>
+    /// Deletes the topic that a plan describes, and never a different topic with the same name. Error codes: UnknownTopic,
+    /// PreconditionFailed if the topic has changed since the plan.
+    /// </summary>
+    /// <param name="plan">The result of <see cref="PlanTopicDeletionAsync"/>.</param>
+    /// <param name="isForGood">True to delete the topic permanently and free its disk space immediately.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task DeleteTopicAsync(TopicDeletion plan, bool isForGood = false, CancellationToken cancellationToken = default) =>
         await caller.CallAsync("DeleteTopic", new DeleteTopicRequest { Name = plan.Name, ExpectedVersion = plan.Version, Now = isForGood }, DeleteTopicResponse.Parser, isRepeatable: false, cancellationToken).ConfigureAwait(false);
 
-    /// <summary>What would go with a topic; nothing is deleted. Codes: UnknownTopic.</summary>
-    /// <param name="name">Name of the topic.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Reports what deleting a topic would remove. Deletes nothing. Error codes: UnknownTopic.</summary>
+    /// <param name="name">The topic name.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<TopicDeletion> PlanTopicDeletionAsync(string name, CancellationToken cancellationToken = default) =>
         (await caller.CallAsync("DeleteTopic", new DeleteTopicRequest { Name = name, DryRun = true }, DeleteTopicResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false)).Plan;
 
     /// <summary>
-    /// Deletes a topic for good: nothing can be restored, and its disk space is free at once. Where no topic has the name, deleted ones that had it go for good. Codes: UnknownTopic.
+    /// Permanently deletes a topic and frees its disk space immediately. The topic cannot be restored. If no topic has this name, the
+    /// deleted topics that had it are permanently removed. Error codes: UnknownTopic.
     /// </summary>
-    /// <param name="name">Name of the topic.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <param name="name">The topic name.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task EraseTopicAsync(string name, CancellationToken cancellationToken = default) =>
         await caller.CallAsync("DeleteTopic", new DeleteTopicRequest { Name = name, Now = true }, DeleteTopicResponse.Parser, isRepeatable: false, cancellationToken).ConfigureAwait(false);
 
-    /// <summary>Topics that can be restored; the one that was deleted last comes first.</summary>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Lists the topics that can be restored, most recently deleted first.</summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<DeletedTopicDescription>> ListDeletedTopicsAsync(CancellationToken cancellationToken = default)
     {
         ListDeletedTopicsResponse answer = await caller.CallAsync("ListDeletedTopics", new ListDeletedTopicsRequest(), ListDeletedTopicsResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false);
@@ -181,14 +196,14 @@ public sealed class GoQueueAdmin
     }
 
     /// <summary>
-    /// Brings a deleted topic back with its messages, settings, positions of groups and delayed messages. Codes: UnknownTopic when it was not deleted or is not kept any more, TopicAlreadyExists when the
-    /// name is taken.
+    /// Restores a deleted topic with its messages, settings, committed offsets and delayed messages. Error codes: UnknownTopic if the topic
+    /// was not deleted or is no longer retained, TopicAlreadyExists if the name is in use.
     /// </summary>
-    /// <param name="name">The name that it had.</param>
-    /// <param name="newName">The name that it is to have; null for the same.</param>
-    /// <param name="id">Which of several with the name; null for the one that was deleted last.</param>
-    /// <param name="isDryRun">Answers the same and changes nothing.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <param name="name">The name of the deleted topic.</param>
+    /// <param name="newName">The name to restore it under, or null to keep the name.</param>
+    /// <param name="id">Selects among deleted topics with the same name. Null selects the most recently deleted.</param>
+    /// <param name="isDryRun">True to return the same result but change nothing.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<TopicDescription> RestoreTopicAsync(string name, string? newName = null, string? id = null, bool isDryRun = false, CancellationToken cancellationToken = default)
     {
         RestoreTopicRequest request = new() { Topic = name, NewTopic = newName ?? string.Empty, Id = id ?? string.Empty, DryRun = isDryRun };
@@ -196,11 +211,14 @@ public sealed class GoQueueAdmin
         return TopicMapping.FromWire(answer.Topic);
     }
 
-    /// <summary>Start, end and by-time offset of one partition. Codes: UnknownTopic, UnknownPartition, NotLeader, OffsetNotAvailable.</summary>
-    /// <param name="topic">Name of the topic.</param>
-    /// <param name="partition">Number of the partition.</param>
-    /// <param name="time">Also look up the first message at or after this time.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>
+    /// Returns the start and end offsets of a partition, and optionally the offset for a timestamp. Error codes: UnknownTopic,
+    /// UnknownPartition, NotLeader, OffsetNotAvailable.
+    /// </summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="partition">The partition number.</param>
+    /// <param name="time">If set, also looks up the first message at or after this time.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<PartitionOffsets> GetOffsetsAsync(
         string topic, int partition, DateTimeOffset? time = null, CancellationToken cancellationToken = default)
     {
@@ -214,14 +232,14 @@ public sealed class GoQueueAdmin
     }
 
     /// <summary>
-    /// Deletes the messages of a partition before an offset, for everybody and for good. Messages that wait for their time stay, and so do the positions of groups. Codes: UnknownTopic, UnknownPartition,
-    /// OffsetOutOfRange, PreconditionFailed for a compacted topic.
+    /// Permanently deletes the messages of a partition before an offset, for all consumers. Pending delayed messages and committed offsets
+    /// are kept. Error codes: UnknownTopic, UnknownPartition, OffsetOutOfRange, PreconditionFailed for a compacted topic.
     /// </summary>
-    /// <param name="topic">Name of the topic.</param>
-    /// <param name="partition">Number of the partition.</param>
-    /// <param name="beforeOffset">The first offset that is kept; null keeps none of what is there.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
-    /// <returns>Where the partition begins now.</returns>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="partition">The partition number.</param>
+    /// <param name="beforeOffset">The first offset to keep, or null to delete all current messages.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The new log start offset.</returns>
     public async Task<long> DeleteMessagesAsync(string topic, int partition, long? beforeOffset, CancellationToken cancellationToken = default)
     {
         DeleteMessagesRequest request = new() { Topic = topic, Partition = partition };
@@ -233,16 +251,22 @@ public sealed class GoQueueAdmin
         return (await DeleteMessagesAsync(request, cancellationToken).ConfigureAwait(false)).LogStartOffset;
     }
 
-    /// <summary>The same; with a dry run it answers a plan and deletes nothing, with the id of that plan it deletes just what was shown. Codes: also PreconditionFailed when that is something else by now.</summary>
-    /// <param name="request">The partition, and the first offset that is kept.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>
+    /// Deletes the messages of a partition before an offset. A dry run returns a plan and changes nothing. A request with a plan id applies
+    /// exactly that plan. Also fails with PreconditionFailed if the plan is out of date.
+    /// </summary>
+    /// <param name="request">The partition and the first offset to keep.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<DeleteMessagesResponse> DeleteMessagesAsync(DeleteMessagesRequest request, CancellationToken cancellationToken = default) =>
         caller.CallAsync("DeleteMessages", request, DeleteMessagesResponse.Parser, isRepeatable: request.HasBeforeOffset || request.DryRun, cancellationToken);
 
-    /// <summary>Messages that a partition holds; the broker's own records have offsets too, and are not among them. Codes: as for the offsets.</summary>
-    /// <param name="topic">Name of the topic.</param>
-    /// <param name="partition">Number of the partition.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>
+    /// Counts the messages in a partition, excluding the broker's internal records, which also use offsets. The error codes are those of
+    /// <see cref="GetOffsetsAsync"/>.
+    /// </summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="partition">The partition number.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<long> CountMessagesAsync(string topic, int partition, CancellationToken cancellationToken = default) =>
         (await GetOffsetsAsync(new GetOffsetsRequest { Topic = topic, Partition = partition, CountMessages = true }, cancellationToken).ConfigureAwait(false)).Messages!.Value;
 

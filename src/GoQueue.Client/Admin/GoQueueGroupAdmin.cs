@@ -6,8 +6,9 @@ using Google.Protobuf;
 namespace GoQueue.Client;
 
 /// <summary>
-/// Consumer groups. Every method makes one call within <see cref="GoQueueClientOptions.RequestTimeout"/>, at any node, and is safe to use from any thread. Failures are
-/// <see cref="GoQueueException"/>; a cancelled token throws <see cref="OperationCanceledException"/>, and the call may still take effect.
+/// Manages consumer groups. Each method makes one call to any node within <see cref="GoQueueClientOptions.RequestTimeout"/>. This class is
+/// thread-safe. Failures throw <see cref="GoQueueException"/>. A cancelled token throws <see cref="OperationCanceledException"/>, and the
+/// call may still take effect.
 /// </summary>
 public sealed class GoQueueGroupAdmin
 {
@@ -20,37 +21,37 @@ public sealed class GoQueueGroupAdmin
         this.caller = caller;
     }
 
-    /// <summary>All groups, by name.</summary>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Lists all groups, ordered by name.</summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<IReadOnlyList<ConsumerGroup>> ListAsync(CancellationToken cancellationToken = default) => ListAsync(string.Empty, cancellationToken);
 
-    /// <summary>Those with a text in their name.</summary>
-    /// <param name="search">In any case of letters.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Lists the topics whose names contain a text.</summary>
+    /// <param name="search">The text to match, ignoring case.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<ConsumerGroup>> ListAsync(string search, CancellationToken cancellationToken = default) =>
         [.. (await CallAsync("List", new GroupsListRequest { Search = search }, GroupsListResponse.Parser, cancellationToken).ConfigureAwait(false)).Groups.Select(GroupMapping.FromWire)];
 
-    /// <summary>One group with its members and how far it is in each partition. Codes: UnknownGroup.</summary>
-    /// <param name="group">Name of the group.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Describes a group with its members and its offset and lag in each partition. Error codes: UnknownGroup.</summary>
+    /// <param name="group">The group name.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<ConsumerGroupDescription> DescribeAsync(string group, CancellationToken cancellationToken = default) =>
         GroupMapping.FromWire(await CallAsync("Describe", new GroupsDescribeRequest { Group = group }, GroupsDescribeResponse.Parser, cancellationToken).ConfigureAwait(false));
 
-    /// <summary>What a group has done with one message. Codes: UnknownGroup, UnknownTopic, UnknownPartition.</summary>
-    /// <param name="group">Name of the group.</param>
-    /// <param name="partition">Where the message is.</param>
-    /// <param name="offset">Its offset.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Reports the delivery state of one message in a group. Error codes: UnknownGroup, UnknownTopic, UnknownPartition.</summary>
+    /// <param name="group">The group name.</param>
+    /// <param name="partition">The message's partition.</param>
+    /// <param name="offset">The message's offset.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<ConsumerGroupMessage> DescribeMessageAsync(string group, PartitionName partition, long offset, CancellationToken cancellationToken = default) => GroupMapping.FromWire(await CallAsync(
         "DescribeMessage",
         new GroupsDescribeMessageRequest { Group = group, Topic = partition.Topic, Partition = partition.Partition, Offset = offset },
         GroupsDescribeMessageResponse.Parser,
         cancellationToken).ConfigureAwait(false));
 
-    /// <summary>What waits of each priority, by partition and group. Codes: UnknownTopic, UnknownGroup.</summary>
-    /// <param name="topic">Only of this topic; null for all but dead letters.</param>
-    /// <param name="group">Only for this group; null for all.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Reports the backlog of each priority, by partition and group. Error codes: UnknownTopic, UnknownGroup.</summary>
+    /// <param name="topic">The topic, or null for all topics except dead-letter topics.</param>
+    /// <param name="group">The group, or null for all groups.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<PriorityStatistics>> GetPrioritiesAsync(string? topic = null, string? group = null, CancellationToken cancellationToken = default)
     {
         GroupsPriorityStatsRequest request = new();
@@ -67,28 +68,31 @@ public sealed class GoQueueGroupAdmin
         return [.. (await CallAsync("PriorityStats", request, GroupsPriorityStatsResponse.Parser, cancellationToken).ConfigureAwait(false)).Partitions.Select(GroupMapping.FromWire)];
     }
 
-    /// <summary>Forgets a group without members, with its positions. Codes: UnknownGroup, GroupNotEmpty.</summary>
-    /// <param name="group">Name of the group.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Deletes a group that has no members, with its committed offsets. Error codes: UnknownGroup, GroupNotEmpty.</summary>
+    /// <param name="group">The group name.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task DeleteAsync(string group, CancellationToken cancellationToken = default) =>
         CallAsync("Delete", new GroupsDeleteRequest { Group = group }, GroupsDeleteResponse.Parser, cancellationToken, isRepeatable: false);
 
-    /// <summary>The same, shown before it is done or done as it was shown. Codes: also PreconditionFailed, when the group stands elsewhere by now.</summary>
-    /// <param name="request">The group, and a dry run or the plan of one.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>
+    /// Deletes a group that has no members. A dry run returns a plan and changes nothing. A request with a plan id applies exactly that
+    /// plan. Also fails with PreconditionFailed if the group's offsets have changed since the plan.
+    /// </summary>
+    /// <param name="request">The group, with an optional dry-run flag or plan id.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<GroupsDeleteResponse> DeleteAsync(GroupsDeleteRequest request, CancellationToken cancellationToken = default) =>
         CallAsync("Delete", request, GroupsDeleteResponse.Parser, cancellationToken, isRepeatable: false);
 
     /// <summary>
-    /// Moves a group without members in one topic, or only says what that would do. Going back delivers again what was done since. Codes: UnknownGroup, UnknownTopic,
-    /// UnknownPartition, GroupNotEmpty, OffsetOutOfRange.
+    /// Resets the offsets of a group that has no members in one topic, or previews the reset. Resetting to an earlier offset redelivers the
+    /// messages that were processed after it. Error codes: UnknownGroup, UnknownTopic, UnknownPartition, GroupNotEmpty, OffsetOutOfRange.
     /// </summary>
-    /// <param name="group">Name of the group.</param>
-    /// <param name="topic">Name of the topic.</param>
-    /// <param name="to">Where it is to go on.</param>
-    /// <param name="partition">Only this one; null for all.</param>
-    /// <param name="dryRun">Change nothing.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <param name="group">The group name.</param>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="to">The position at which the group resumes.</param>
+    /// <param name="partition">The partition to reset, or null for all partitions.</param>
+    /// <param name="dryRun">True to report the changes without applying them.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<PositionMove>> ResetOffsetsAsync(
         string group, string topic, StartPosition to, int? partition = null, bool dryRun = false, CancellationToken cancellationToken = default)
     {
@@ -115,13 +119,14 @@ public sealed class GoQueueGroupAdmin
     }
 
     /// <summary>
-    /// Moves a group exactly as a dry run has shown, or not at all. Its consumers get nothing meanwhile, and go on from there. Codes: PreconditionFailed when the group stands elsewhere by now, and those
-    /// above.
+    /// Resets a group's offsets exactly as a dry run reported, or not at all. Its consumers receive no messages during the reset and then
+    /// resume from the new offsets. Error codes: PreconditionFailed if the group's offsets have changed since the dry run, and those of the
+    /// other overload.
     /// </summary>
-    /// <param name="group">Name of the group.</param>
-    /// <param name="topic">Name of the topic.</param>
-    /// <param name="planned">What the dry run answered.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <param name="group">The group name.</param>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="planned">The result of the dry run.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<IReadOnlyList<PositionMove>> ResetOffsetsAsync(string group, string topic, IEnumerable<PositionMove> planned, CancellationToken cancellationToken = default)
     {
         GroupsResetOffsetsRequest request = new() { Group = group, Topic = topic };
@@ -146,20 +151,20 @@ public sealed class GoQueueGroupAdmin
     }
 
     /// <summary>
-    /// Sets positions from outside, forwards only: everything before them is done. Makes the group when there is none. Codes: FencedMember while the group has members,
-    /// UnknownTopic, UnknownPartition, OffsetOutOfRange.
+    /// Commits offsets without joining the group, which marks all earlier messages as processed. Offsets only move forward. Creates the
+    /// group if it does not exist. Error codes: FencedMember while the group has members, UnknownTopic, UnknownPartition, OffsetOutOfRange.
     /// </summary>
-    /// <param name="group">Name of the group.</param>
+    /// <param name="group">The group name.</param>
     /// <param name="positions">The next offset to read, by partition.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task CommitAsync(string group, IReadOnlyDictionary<PartitionName, long> positions, CancellationToken cancellationToken = default) =>
         CommitAsync(group, positions, ConsumerGroupType.Exclusive, cancellationToken);
 
     /// <inheritdoc cref="CommitAsync(string, IReadOnlyDictionary{PartitionName, long}, CancellationToken)"/>
-    /// <param name="group">Name of the group.</param>
+    /// <param name="group">The group name.</param>
     /// <param name="positions">The next offset to read, by partition.</param>
-    /// <param name="type">Of the group that is made when there is none.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <param name="type">The group type, if this call creates the group.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task CommitAsync(string group, IReadOnlyDictionary<PartitionName, long> positions, ConsumerGroupType type, CancellationToken cancellationToken = default)
     {
         GroupsCommitRequest request = new() { Group = group, Type = type == ConsumerGroupType.Shared ? GroupType.Shared : GroupType.Exclusive };
@@ -167,20 +172,25 @@ public sealed class GoQueueGroupAdmin
         return CallAsync("Commit", request, GroupsCommitResponse.Parser, cancellationToken);
     }
 
-    /// <summary>The group gets no more messages until it is resumed; what its consumers have can still be settled. Codes: UnknownGroup.</summary>
-    /// <param name="group">Name of the group.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>
+    /// Pauses a group. It receives no messages until it is resumed, but its consumers can still settle leased messages. Error codes:
+    /// UnknownGroup.
+    /// </summary>
+    /// <param name="group">The group name.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task PauseAsync(string group, CancellationToken cancellationToken = default) =>
         CallAsync("Pause", new GroupsPauseRequest { Group = group }, GroupsPauseResponse.Parser, cancellationToken);
 
-    /// <summary>Pauses a group or lets it go on, or shows how many consumers that concerns. Codes: UnknownGroup, PreconditionFailed.</summary>
-    /// <param name="request">The group, and whether it is only planned, or done as planned.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>
+    /// Pauses or resumes a group. A dry run reports how many consumers are affected. Error codes: UnknownGroup, PreconditionFailed.
+    /// </summary>
+    /// <param name="request">The group, with an optional dry-run flag or plan id.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<GroupsPauseResponse> PauseAsync(GroupsPauseRequest request, CancellationToken cancellationToken = default) => CallAsync("Pause", request, GroupsPauseResponse.Parser, cancellationToken);
 
-    /// <summary>The group gets messages again. Codes: UnknownGroup.</summary>
-    /// <param name="group">Name of the group.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Resumes delivery to a paused group. Error codes: UnknownGroup.</summary>
+    /// <param name="group">The group name.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task ResumeAsync(string group, CancellationToken cancellationToken = default) =>
         CallAsync("Pause", new GroupsPauseRequest { Group = group, Resume = true }, GroupsPauseResponse.Parser, cancellationToken);
 

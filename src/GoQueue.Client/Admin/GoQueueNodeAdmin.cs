@@ -6,8 +6,8 @@ using ErrorCode = GoQueue.Core.ErrorCode;
 namespace GoQueue.Client;
 
 /// <summary>
-/// What each node says of itself, and settings that change while nodes run. Requests and answers are the messages of the protocol (proto/goqueue/v1/nodes.proto). Safe to
-/// use from any thread. Failures are <see cref="GoQueueException"/>; a cancelled token throws <see cref="OperationCanceledException"/>.
+/// Reads node status and manages dynamic settings. Requests and responses are the protocol messages in proto/goqueue/v1/nodes.proto. This
+/// class is thread-safe. Failures throw <see cref="GoQueueException"/>. A cancelled token throws <see cref="OperationCanceledException"/>.
 /// </summary>
 public sealed class GoQueueNodeAdmin
 {
@@ -25,46 +25,50 @@ public sealed class GoQueueNodeAdmin
         this.cluster = cluster;
     }
 
-    /// <summary>Settings of one node. Codes: InvalidArgument, UnknownNode.</summary>
-    /// <param name="node">Its id; null for any, which the answer names.</param>
-    /// <param name="keys">Only these; null for all.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Lists the settings of one node. Error codes: InvalidArgument, UnknownNode.</summary>
+    /// <param name="node">The node id, or null for any node. The response identifies the node.</param>
+    /// <param name="keys">The settings to return, or null for all.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<ListSettingsResponse> ListSettingsAsync(string? node = null, IEnumerable<string>? keys = null, CancellationToken cancellationToken = default) =>
         AskAsync(node, "ListSettings", Settings(keys), ListSettingsResponse.Parser, cancellationToken);
 
-    /// <summary>Settings of every node, each asked at the address it is registered with.</summary>
-    /// <param name="keys">Only these; null for all.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Lists the settings of every node. Each node is queried at its registered address.</summary>
+    /// <param name="keys">The settings to return, or null for all.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<IReadOnlyList<NodeAnswer<ListSettingsResponse>>> ListAllSettingsAsync(IEnumerable<string>? keys = null, CancellationToken cancellationToken = default) =>
         AskAllAsync("ListSettings", Settings(keys), ListSettingsResponse.Parser, static answer => answer.Node, cancellationToken);
 
-    /// <summary>Sets and takes away settings of all nodes or of one, all at once. Codes: InvalidArgument, UnknownNode.</summary>
-    /// <param name="request">What, and whose.</param>
-    /// <param name="cancellationToken">Stops waiting; the change may still take effect.</param>
+    /// <summary>Atomically sets and unsets settings for all nodes or for one node. Error codes: InvalidArgument, UnknownNode.</summary>
+    /// <param name="request">The changes and the node that they apply to.</param>
+    /// <param name="cancellationToken">Cancels the wait. The change may still take effect.</param>
     public Task<AlterSettingsResponse> AlterSettingsAsync(AlterSettingsRequest request, CancellationToken cancellationToken = default) =>
         caller.CallAsync(Service + "AlterSettings", request, AlterSettingsResponse.Parser, isRepeatable: false, cancellationToken);
 
-    /// <summary>Connections of clients to every node, each asked at the address it is registered with.</summary>
-    /// <param name="limit">Of each node at most; 0 for 1000.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Lists the client connections of every node. Each node is queried at its registered address.</summary>
+    /// <param name="limit">The maximum number of connections per node. 0 means 1000.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<IReadOnlyList<NodeAnswer<ListConnectionsResponse>>> ListAllConnectionsAsync(int limit = 0, CancellationToken cancellationToken = default) =>
         AskAllAsync("ListConnections", new ListConnectionsRequest { Limit = limit }, ListConnectionsResponse.Parser, static answer => answer.Node, cancellationToken);
 
-    /// <summary>Connections of clients to one node. Codes: UnknownNode.</summary>
-    /// <param name="node">Its id; null for any, which the answer names.</param>
-    /// <param name="limit">At most; 0 for 1000.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Lists the client connections of one node. Error codes: UnknownNode.</summary>
+    /// <param name="node">The node id, or null for any node. The response identifies the node.</param>
+    /// <param name="limit">The maximum number of connections. 0 means 1000.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<ListConnectionsResponse> ListConnectionsAsync(string? node = null, int limit = 0, CancellationToken cancellationToken = default) =>
         AskAsync(node, "ListConnections", new ListConnectionsRequest { Limit = limit }, ListConnectionsResponse.Parser, cancellationToken);
 
-    /// <summary>What every node did in the last hour, in steps of ten seconds, each asked at the address it is registered with.</summary>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>
+    /// Returns every node's activity during the last hour, in ten-second intervals. Each node is queried at its registered address.
+    /// </summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<IReadOnlyList<NodeAnswer<GetRatesResponse>>> GetAllRatesAsync(CancellationToken cancellationToken = default) =>
         AskAllAsync("GetRates", new GetRatesRequest(), GetRatesResponse.Parser, static answer => answer.Node, cancellationToken);
 
-    /// <summary>Version, threads, metrics and recent log of every node, each asked at the address it is registered with.</summary>
-    /// <param name="logLines">Newest lines of each log at most; 0 for all that are kept.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>
+    /// Returns the version, threads, metrics and recent log lines of every node. Each node is queried at its registered address.
+    /// </summary>
+    /// <param name="logLines">The maximum number of log lines per node. 0 means all retained lines.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<IReadOnlyList<NodeAnswer<GetDiagnosticsResponse>>> GetAllDiagnosticsAsync(int logLines = 0, CancellationToken cancellationToken = default) =>
         AskAllAsync("GetDiagnostics", new GetDiagnosticsRequest { LogLines = logLines }, GetDiagnosticsResponse.Parser, static answer => answer.Node, cancellationToken);
 

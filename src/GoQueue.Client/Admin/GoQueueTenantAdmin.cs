@@ -4,8 +4,8 @@ using GoQueue.Contracts.V1;
 namespace GoQueue.Client;
 
 /// <summary>
-/// Tenants: those who share a cluster, each with names of its own. For admins. Safe to use from any thread. Failures are <see cref="GoQueueException"/>; a cancelled token throws
-/// <see cref="OperationCanceledException"/>.
+/// Manages tenants, which share a cluster and each have their own namespace. Requires the admin role. This class is thread-safe. Failures
+/// throw <see cref="GoQueueException"/>. A cancelled token throws <see cref="OperationCanceledException"/>.
 /// </summary>
 public sealed class GoQueueTenantAdmin
 {
@@ -15,43 +15,57 @@ public sealed class GoQueueTenantAdmin
 
     internal GoQueueTenantAdmin(ClusterCaller caller) => this.caller = caller;
 
-    /// <summary>Makes a tenant; keys for it are made by <see cref="GoQueueAccessAdmin.CreateKeyAsync"/>. Codes: InvalidArgument, PreconditionFailed when there is one of the name.</summary>
-    /// <param name="name">1 to 32 characters of <c>a-z 0-9 -</c>.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>
+    /// Creates a tenant. Create its API keys with <see cref="GoQueueAccessAdmin.CreateKeyAsync"/>. Error codes: InvalidArgument,
+    /// PreconditionFailed if the name is in use.
+    /// </summary>
+    /// <param name="name">1 to 32 characters from <c>a-z 0-9 -</c>.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<Tenant> CreateAsync(string name, CancellationToken cancellationToken = default) =>
         (await caller.CallAsync(Service + "Create", new TenantsCreateRequest { Name = name }, TenantsCreateResponse.Parser, isRepeatable: false, cancellationToken).ConfigureAwait(false)).Tenant;
 
-    /// <summary>All tenants with what they have, the default one first.</summary>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Lists all tenants with their resource counts, the default tenant first.</summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<Tenant>> ListAsync(CancellationToken cancellationToken = default) =>
         (await caller.CallAsync(Service + "List", new TenantsListRequest(), TenantsListResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false)).Tenants;
 
-    /// <summary>Deletes a tenant of which nothing is left. Codes: UnknownTenant, PreconditionFailed.</summary>
-    /// <param name="name">Of the tenant.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Deletes a tenant that has no resources left. Error codes: UnknownTenant, PreconditionFailed.</summary>
+    /// <param name="name">The tenant name.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task DeleteAsync(string name, CancellationToken cancellationToken = default) =>
         caller.CallAsync(Service + "Delete", new TenantsDeleteRequest { Name = name }, TenantsDeleteResponse.Parser, isRepeatable: false, cancellationToken);
 
-    /// <summary>The same, shown before it is done or done as it was shown. Codes: those above.</summary>
-    /// <param name="request">The tenant, and a dry run or the plan of one.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>
+    /// Deletes a tenant that has no resources left. A dry run returns a plan and changes nothing. A request with a plan id applies exactly
+    /// that plan. Error codes: UnknownTenant, PreconditionFailed.
+    /// </summary>
+    /// <param name="request">The tenant, with an optional dry-run flag or plan id.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<TenantsDeleteResponse> DeleteAsync(TenantsDeleteRequest request, CancellationToken cancellationToken = default) =>
         caller.CallAsync(Service + "Delete", request, TenantsDeleteResponse.Parser, isRepeatable: false, cancellationToken);
 
-    /// <summary>Limits a tenant, a user or a client, for the whole cluster; answers what holds from now on. Codes: InvalidArgument, UnknownTenant.</summary>
-    /// <param name="quota">Names one of the three. Limits that are not set stay as they are, 0 takes one away.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>
+    /// Sets the cluster-wide quota of a tenant, a user or a client ID, and returns the resulting quota. Error codes: InvalidArgument,
+    /// UnknownTenant.
+    /// </summary>
+    /// <param name="quota">
+    /// Identifies exactly one tenant, user or client ID. Unset limits are left unchanged, and 0 removes a limit.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<Quota> SetQuotaAsync(Quota quota, CancellationToken cancellationToken = default) =>
         (await caller.CallAsync(Service + "SetQuota", new TenantsSetQuotaRequest { Quota = quota }, TenantsSetQuotaResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false)).Quota;
 
-    /// <summary>The same, shown before it is done or done as it was shown. Codes: also PreconditionFailed, when somebody else has changed the same limits meanwhile.</summary>
-    /// <param name="request">The limits, and a dry run or the plan of one.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>
+    /// Sets a quota. A dry run returns a plan and changes nothing. A request with a plan id applies exactly that plan. Also fails with
+    /// PreconditionFailed if the same limits have changed since the plan.
+    /// </summary>
+    /// <param name="request">The limits, with an optional dry-run flag or plan id.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<TenantsSetQuotaResponse> ChangeQuotaAsync(TenantsSetQuotaRequest request, CancellationToken cancellationToken = default) =>
         caller.CallAsync(Service + "SetQuota", request, TenantsSetQuotaResponse.Parser, isRepeatable: false, cancellationToken);
 
-    /// <summary>Whoever is limited: tenants, users and clients.</summary>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Lists the quotas of all tenants, users and client IDs.</summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<Quota>> ListQuotasAsync(CancellationToken cancellationToken = default) =>
         (await caller.CallAsync(Service + "ListQuotas", new TenantsListQuotasRequest(), TenantsListQuotasResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false)).Quotas;
 }

@@ -1,8 +1,8 @@
 namespace GoQueue.Client;
 
-/// <summary>What one node of many said, or why it did not answer.</summary>
-/// <param name="Node">Its id.</param>
-/// <param name="Answer">Null when there is none.</param>
-/// <param name="Failure">Null when there is an answer.</param>
+/// <summary>One node's response to a request that was sent to several nodes, or the reason why it did not respond.</summary>
+/// <param name="Node">The node id.</param>
+/// <param name="Answer">The response, or null if the request failed.</param>
+/// <param name="Failure">The error, or null if the request succeeded.</param>
 public sealed record NodeAnswer<T>(string Node, T? Answer, GoQueueException? Failure)
     where T : class;

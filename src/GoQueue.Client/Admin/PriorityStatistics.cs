@@ -2,16 +2,16 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Client;
 
-/// <summary>What waits of each priority in a partition.</summary>
+/// <summary>The backlog of each priority in a partition.</summary>
 /// <param name="Partition">The partition.</param>
-/// <param name="Group">For which group; null where none reads, then every message waits.</param>
-/// <param name="Priorities">The most urgent first; empty when the partition's leader does not answer.</param>
-/// <param name="Error">Why it does not; null when it does.</param>
+/// <param name="Group">The consumer group. Null if no group consumes the partition; all messages then count as ready.</param>
+/// <param name="Priorities">The statistics, highest priority first. Empty if the partition leader did not respond.</param>
+/// <param name="Error">Why the leader did not respond, or null if it did.</param>
 public sealed record PriorityStatistics(PartitionName Partition, string? Group, IReadOnlyList<PriorityFigures> Priorities, string? Error);
 
-/// <summary>What waits of one priority.</summary>
+/// <summary>The backlog of one priority.</summary>
 /// <param name="Priority">The priority.</param>
-/// <param name="Ready">Messages that are neither done nor in work.</param>
-/// <param name="InFlight">Messages that consumers have now.</param>
-/// <param name="DeliveredPerSecond">Over the last ten seconds.</param>
+/// <param name="Ready">The number of messages that are neither processed nor in flight.</param>
+/// <param name="InFlight">The number of messages currently leased to consumers.</param>
+/// <param name="DeliveredPerSecond">The delivery rate over the last ten seconds.</param>
 public readonly record struct PriorityFigures(PriorityLane Priority, long Ready, int InFlight, double DeliveredPerSecond);

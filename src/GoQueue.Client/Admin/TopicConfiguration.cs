@@ -1,165 +1,191 @@
 namespace GoQueue.Client;
 
-/// <summary>How long a topic keeps messages.</summary>
+/// <summary>The cleanup policy of a topic.</summary>
 public enum TopicCleanup
 {
     /// <summary>Old segments are deleted by age and size.</summary>
     Delete,
 
-    /// <summary>The latest message of every key is kept; a message without a value removes its key.</summary>
+    /// <summary>The latest message of each key is kept. A message without a value (a tombstone) removes its key.</summary>
     Compact,
 }
 
-/// <summary>When a message counts as stored.</summary>
+/// <summary>The fsync policy of a topic, which determines when a message counts as stored.</summary>
 public enum TopicFlush
 {
-    /// <summary>When it is flushed to the device. The default.</summary>
+    /// <summary>A message counts as stored after fsync. This is the default.</summary>
     Flush,
 
-    /// <summary>When it is written; the device is flushed every <see cref="TopicConfiguration.FlushInterval"/>. A power loss may lose that much.</summary>
+    /// <summary>
+    /// A message counts as stored once it is written, and the broker calls fsync every <see cref="TopicConfiguration.FlushInterval"/>. A
+    /// power failure can lose the messages of one interval.
+    /// </summary>
     Interval,
 
-    /// <summary>When it is written; flushing is left to the operating system.</summary>
+    /// <summary>A message counts as stored once it is written. The operating system decides when to write it to disk.</summary>
     None,
 }
 
-/// <summary>Whose clock the timestamps of messages come from.</summary>
+/// <summary>The source of message timestamps.</summary>
 public enum TopicTimestamps
 {
-    /// <summary>The producer's: when the message was made. The default.</summary>
+    /// <summary>The time at which the producer created the message. This is the default.</summary>
     Create,
 
-    /// <summary>The server's: when the message was stored.</summary>
+    /// <summary>The time at which the broker stored the message.</summary>
     Append,
 }
 
-/// <summary>How the rest of a message grows with its failures.</summary>
+/// <summary>How the redelivery delay of a message grows with each failure.</summary>
 public enum TopicRetryBackoff
 {
-    /// <summary>Twice as long after each: 1, 2, 4, 8 s. The default.</summary>
+    /// <summary>The delay doubles: 1, 2, 4, 8 s. This is the default.</summary>
     Exponential,
 
-    /// <summary>By the same amount after each: 1, 2, 3, 4 s.</summary>
+    /// <summary>The delay grows by a constant amount: 1, 2, 3, 4 s.</summary>
     Linear,
 }
 
-/// <summary>What the weights of priorities are shares of.</summary>
+/// <summary>The unit of priority weights.</summary>
 public enum TopicPriorityUnit
 {
-    /// <summary>Bytes. The default.</summary>
+    /// <summary>Weights are shares of bytes. This is the default.</summary>
     Bytes,
 
-    /// <summary>Messages, whatever their size.</summary>
+    /// <summary>Weights are shares of messages, regardless of their size.</summary>
     Messages,
 }
 
-/// <summary>How the keys of a topic are placed.</summary>
+/// <summary>How a topic maps keys to partitions.</summary>
 public enum TopicPartitioner
 {
-    /// <summary>By the range of hashes that a partition owns. Adding partitions moves few keys, and their order is kept. The default.</summary>
+    /// <summary>
+    /// Each partition owns a range of key hashes. Adding partitions moves few keys and preserves their order. This is the default.
+    /// </summary>
     Ranges,
 
-    /// <summary>As Kafka's Java client and kafkajs do, for topics that they write to as well. Adding partitions moves most keys.</summary>
+    /// <summary>
+    /// The partitioner of Kafka's Java client and kafkajs, for topics that those clients also write to. Adding partitions moves most keys.
+    /// </summary>
     Murmur2,
 }
 
-/// <summary>What happens to messages that do not fit their schema.</summary>
+/// <summary>How a topic handles messages that do not match their schema.</summary>
 public enum TopicSchemaValidation
 {
-    /// <summary>Nobody looks. The default.</summary>
+    /// <summary>Messages are not validated. This is the default.</summary>
     Off,
 
-    /// <summary>They are stored with the header <c>goqueue-schema-mismatch</c>.</summary>
+    /// <summary>Invalid messages are stored with the header <c>goqueue-schema-mismatch</c>.</summary>
     Warn,
 
-    /// <summary>They are refused with SchemaMismatch.</summary>
+    /// <summary>Invalid messages are rejected with SchemaMismatch.</summary>
     Enforce,
 }
 
 /// <summary>
-/// Settings of a topic. In a request, null means the server's default (create) or unchanged (alter); in an answer everything is set. The server
-/// checks the bounds and answers InvalidConfiguration.
+/// Topic settings. In a request, null means the server's default (create) or no change (alter). In a response, every property is set. The
+/// server rejects values that are out of range with InvalidConfiguration.
 /// </summary>
 public sealed record TopicConfiguration
 {
-    /// <summary>How long messages are kept; <see cref="Timeout.InfiniteTimeSpan"/> for ever. Whole milliseconds.</summary>
+    /// <summary>How long messages are retained, in whole milliseconds. <see cref="Timeout.InfiniteTimeSpan"/> means no limit.</summary>
     public TimeSpan? Retention { get; init; }
 
-    /// <summary>Bytes kept per partition; -1 for no limit.</summary>
+    /// <summary>The maximum number of bytes retained per partition, or -1 for no limit.</summary>
     public long? RetentionBytes { get; init; }
 
-    /// <summary>Size of a segment file in bytes; retention works by whole segments.</summary>
+    /// <summary>The size of a segment file in bytes. Retention deletes whole segments.</summary>
     public long? SegmentBytes { get; init; }
 
-    /// <summary>A segment older than this is closed even if it is small.</summary>
+    /// <summary>The age at which a segment is rolled even if it is not full.</summary>
     public TimeSpan? SegmentAge { get; init; }
 
-    /// <summary>What happens to old messages.</summary>
+    /// <summary>The cleanup policy.</summary>
     public TopicCleanup? Cleanup { get; init; }
 
-    /// <summary>Largest record batch accepted, bytes; a message travels in a batch, whose header takes 61 bytes.</summary>
+    /// <summary>The maximum size of a record batch in bytes. Every message is sent in a batch, whose header takes 61 bytes.</summary>
     public int? MaxMessageBytes { get; init; }
 
-    /// <summary>When a message counts as stored.</summary>
+    /// <summary>The fsync policy of a topic, which determines when a message counts as stored.</summary>
     public TopicFlush? Flush { get; init; }
 
-    /// <summary>Time between flushes with <see cref="TopicFlush.Interval"/>.</summary>
+    /// <summary>The time between fsync calls with <see cref="TopicFlush.Interval"/>.</summary>
     public TimeSpan? FlushInterval { get; init; }
 
-    /// <summary>Replicas of each partition, used when partitions are placed. The server's default is 3, or as many as there are nodes.</summary>
+    /// <summary>
+    /// The number of replicas per partition, used when replicas are assigned. The server's default is 3, or the number of nodes if there
+    /// are fewer.
+    /// </summary>
     public int? ReplicationFactor { get; init; }
 
-    /// <summary>With fewer replicas in sync, publishing with acks all is refused. The server's default is 2 with three replicas or more, else 1.</summary>
+    /// <summary>
+    /// With fewer in-sync replicas than this, publishes with acks=all are rejected. The server's default is 2 with three or more replicas,
+    /// otherwise 1.
+    /// </summary>
     public int? MinInSyncReplicas { get; init; }
 
-    /// <summary>Whether a replica that may lack acknowledged messages may lead when no other can.</summary>
+    /// <summary>Whether a replica that may lack acknowledged messages can become leader when no other replica can.</summary>
     public bool? UncleanLeaderElection { get; init; }
 
-    /// <summary>Deliveries to a consumer group that may fail before a message is given up. Default 3; 1 to 1000.</summary>
+    /// <summary>
+    /// The number of failed deliveries to a consumer group before a message is dead-lettered or discarded. Default 3; 1 to 1000.
+    /// </summary>
     public int? MaxAttempts { get; init; }
 
-    /// <summary>How long a message is leased to a consumer of a group that does not say. Default 30 s; up to 12 hours.</summary>
+    /// <summary>The lease duration (visibility timeout) for consumers that do not specify one. Default 30 s; at most 12 hours.</summary>
     public TimeSpan? Visibility { get; init; }
 
-    /// <summary>How long a message rests after it failed for the first time; grows with each further failure, up to a minute. Default 1 s.</summary>
+    /// <summary>
+    /// The redelivery delay after a message's first failure. It grows with each further failure, up to one minute or this value, whichever
+    /// is longer. Default 1 s.
+    /// </summary>
     public TimeSpan? RetryBackoff { get; init; }
 
     /// <summary>How <see cref="RetryBackoff"/> grows.</summary>
     public TopicRetryBackoff? RetryBackoffType { get; init; }
 
-    /// <summary>Whether a message that is given up is kept in the dead-letter topic, <c>NAME.dlq</c>. Default true.</summary>
+    /// <summary>Whether a message that finally fails is moved to the dead-letter topic, <c>NAME.dlq</c>. Default true.</summary>
     public bool? DeadLetter { get; init; }
 
-    /// <summary>Whether that is also done with messages that outlived their time to live before a group got them. Default false: they are dropped.</summary>
+    /// <summary>
+    /// Whether messages whose TTL expires before delivery to a group are also dead-lettered. Default false: they are dropped.
+    /// </summary>
     public bool? DeadLetterExpired { get; init; }
 
-    /// <summary>Whose clock the timestamps of messages come from.</summary>
+    /// <summary>The source of message timestamps.</summary>
     public TopicTimestamps? Timestamps { get; init; }
 
-    /// <summary>How far the timestamps of producers may be from the server's clock; others are refused. <see cref="Timeout.InfiniteTimeSpan"/>, the default: any.</summary>
+    /// <summary>
+    /// The maximum difference between a producer's timestamp and the server's clock. Messages that exceed it are rejected. The default,
+    /// <see cref="Timeout.InfiniteTimeSpan"/>, means no limit.
+    /// </summary>
     public TimeSpan? TimestampDifference { get; init; }
 
-    /// <summary>How long ids of messages (<see cref="ProducerMessage.MessageId"/>) are remembered, so that repeats are recognised. Default 10 minutes; at most 30 days, zero for not at all.</summary>
+    /// <summary>
+    /// How long message ids (<see cref="ProducerMessage.MessageId"/>) are remembered to detect duplicates. Default 10 minutes; at most 30
+    /// days. Zero disables deduplication.
+    /// </summary>
     public TimeSpan? DeduplicationWindow { get; init; }
 
     /// <summary>
-    /// How queues share deliveries out between priorities while messages wait: weights of 1 to 1000 for critical, high, normal, low and background, such as the default <c>50/25/15/7/3</c>, or
-    /// <c>strict</c>: the most urgent first.
+    /// How queues divide deliveries among priorities when there is a backlog. Either five weights from 1 to 1000 for critical, high,
+    /// normal, low and background (default <c>50/25/15/7/3</c>), or <c>strict</c> to always deliver the highest priority first.
     /// </summary>
     public string? PriorityWeights { get; init; }
 
-    /// <summary>What those weights are shares of.</summary>
+    /// <summary>The unit of <see cref="PriorityWeights"/>.</summary>
     public TopicPriorityUnit? PriorityUnit { get; init; }
 
-    /// <summary>Whether messages have to fit the schema that they name.</summary>
+    /// <summary>Whether messages are validated against the schema that they reference.</summary>
     public TopicSchemaValidation? SchemaValidation { get; init; }
 
-    /// <summary>How keys are placed.</summary>
+    /// <summary>How keys map to partitions.</summary>
     public TopicPartitioner? Partitioner { get; init; }
 
     /// <summary>
-    /// Messages whose life is recorded, for <see cref="GoQueueClient.Traces"/>: <c>failures</c>, the default; a share such as <c>1%</c>; <c>flagged</c>, those whose producer traces them; or
-    /// <c>flagged+1%</c>. What fails is always recorded.
+    /// Which messages are traced (see <see cref="GoQueueClient.Traces"/>): <c>failures</c> (the default), a sample such as <c>1%</c>,
+    /// <c>flagged</c> (messages that their producer traces), or <c>flagged+1%</c>. Failures are always traced.
     /// </summary>
     public string? Tracing { get; init; }
 }

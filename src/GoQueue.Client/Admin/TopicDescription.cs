@@ -2,25 +2,27 @@ using GoQueue.Core;
 
 namespace GoQueue.Client;
 
-/// <summary>A topic as the broker knows it.</summary>
+/// <summary>The metadata of a topic.</summary>
 public sealed record TopicDescription
 {
-    /// <summary>Name, unique without regard to case.</summary>
+    /// <summary>The topic name, which is unique ignoring case.</summary>
     public required string Name { get; init; }
 
-    /// <summary>32 hexadecimal digits; a topic made again under the same name has another one.</summary>
+    /// <summary>The topic id, 32 hexadecimal digits. A topic that is re-created with the same name gets a new id.</summary>
     public required string Id { get; init; }
 
-    /// <summary>The settings, all set.</summary>
+    /// <summary>The topic's settings, with every property set.</summary>
     public required TopicConfiguration Configuration { get; init; }
 
-    /// <summary>The settings that a topic gets which is created now without any. Null unless it comes from <see cref="GoQueueAdmin.DescribeTopicAsync"/>.</summary>
+    /// <summary>
+    /// The settings that a new topic would get by default. Set only by <see cref="GoQueueAdmin.DescribeTopicAsync"/>; otherwise null.
+    /// </summary>
     public TopicConfiguration? Defaults { get; init; }
 
-    /// <summary>The partitions by number.</summary>
+    /// <summary>The partitions, ordered by number.</summary>
     public required IReadOnlyList<PartitionDescription> Partitions { get; init; }
 
-    /// <summary>Raised by every change; hand it to an alteration that must not overwrite another one.</summary>
+    /// <summary>Incremented by every change. Pass it as the expected version to avoid overwriting a concurrent change.</summary>
     public required long Version { get; init; }
 
     /// <summary>When the topic was created.</summary>
@@ -48,33 +50,37 @@ public sealed record TopicDescription
 }
 
 /// <summary>One partition of a topic.</summary>
-/// <param name="Index">Number, from 0.</param>
-/// <param name="FirstHash">Lowest key hash (murmur3, 32 bits, seed 0) that belongs here.</param>
-/// <param name="LastHash">Highest key hash that belongs here.</param>
-/// <param name="Leader">Id of the node that leads it; empty when there is none now.</param>
-/// <param name="LeaderEpoch">Raised by every change of leader.</param>
+/// <param name="Index">The partition number, starting at 0.</param>
+/// <param name="FirstHash">The lowest key hash (murmur3, 32 bits, seed 0) that the partition owns.</param>
+/// <param name="LastHash">The highest key hash that the partition owns.</param>
+/// <param name="Leader">The id of the leader node. Empty while the partition has no leader.</param>
+/// <param name="LeaderEpoch">Incremented by every leader change.</param>
 public sealed record PartitionDescription(int Index, uint FirstHash, uint LastHash, string Leader, int LeaderEpoch)
 {
-    /// <summary>Raised by every change of the partition.</summary>
+    /// <summary>Incremented by every change to the partition.</summary>
     public int PartitionEpoch { get; init; }
 
-    /// <summary>Ids of the nodes that keep it, the preferred leader first.</summary>
+    /// <summary>The node ids of the replicas, preferred leader first.</summary>
     public IReadOnlyList<string> Replicas { get; init; } = [];
 
-    /// <summary>ISR: those that hold every committed message and count for new ones.</summary>
+    /// <summary>The in-sync replicas (ISR), which have every committed message and must acknowledge new ones.</summary>
     public IReadOnlyList<string> InSync { get; init; } = [];
 
-    /// <summary>ELR: those out of the ISR that are sure to hold every committed message.</summary>
+    /// <summary>The eligible leader replicas (ELR): replicas outside the ISR that are guaranteed to have every committed message.</summary>
     public IReadOnlyList<string> EligibleLeaders { get; init; } = [];
 }
 
-/// <summary>The bounds of a partition at one moment.</summary>
-/// <param name="LogStart">The first offset still kept.</param>
-/// <param name="HighWatermark">The offset the next message will get, as far as readers may know.</param>
-/// <param name="ForTime">The first offset with a timestamp at or after the asked time; null when there is none, or none was asked for.</param>
+/// <summary>A snapshot of a partition's offsets.</summary>
+/// <param name="LogStart">The first retained offset.</param>
+/// <param name="HighWatermark">The offset after the last committed message, which is the end of the partition for consumers.</param>
+/// <param name="ForTime">
+/// The first offset with a timestamp at or after the requested time. Null if there is none or no time was requested.
+/// </param>
 public sealed record PartitionOffsets(long LogStart, long HighWatermark, long? ForTime)
 {
-    /// <summary>Where readers of committed messages have to stop: the high watermark, or the first message of the earliest open transaction.</summary>
+    /// <summary>
+    /// The limit for read-committed consumers: the first offset of the earliest open transaction, or the high watermark if none is open.
+    /// </summary>
     public long LastStable { get; init; } = HighWatermark;
 
     internal long? Messages { get; init; }

@@ -5,7 +5,7 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Client;
 
-/// <summary>A message that was read: a copy of its own, to keep as long as wanted.</summary>
+/// <summary>A consumed message. It owns a copy of its data and stays valid indefinitely.</summary>
 public class ConsumedMessage
 {
     internal ConsumedMessage(string topic, int partition, in MessageView view)
@@ -21,34 +21,40 @@ public class ConsumedMessage
         Headers = HeadersOf(view);
     }
 
-    /// <summary>Its topic.</summary>
+    /// <summary>The message's topic.</summary>
     public string Topic { get; }
 
-    /// <summary>Its partition.</summary>
+    /// <summary>The message's partition.</summary>
     public int Partition { get; }
 
-    /// <summary>Its position in the partition.</summary>
+    /// <summary>The message's offset in the partition.</summary>
     public long Offset { get; }
 
-    /// <summary>The leadership that it was stored under; with the offset it names the message for good, see <see cref="ConsumerOptions.StartEpochs"/>.</summary>
+    /// <summary>
+    /// The leader epoch in which the message was stored. The epoch and the offset together identify the message permanently; see
+    /// <see cref="ConsumerOptions.StartEpochs"/>.
+    /// </summary>
     public int LeaderEpoch { get; }
 
-    /// <summary>Create time.</summary>
+    /// <summary>The message timestamp.</summary>
     public DateTimeOffset Timestamp { get; }
 
-    /// <summary>Its lane.</summary>
+    /// <summary>The message priority.</summary>
     public PriorityLane Priority { get; }
 
-    /// <summary>Null when the message has no key, which differs from an empty one.</summary>
+    /// <summary>The key, or null if the message has none. A null key differs from an empty key.</summary>
     public byte[]? Key { get; }
 
-    /// <summary>Null when the message has no value, which removes its key from a compacted topic.</summary>
+    /// <summary>The value, or null for a tombstone, which removes its key from a compacted topic.</summary>
     public byte[]? Value { get; }
 
-    /// <summary>In the order they were written; keys may repeat.</summary>
+    /// <summary>The headers in the order in which they were written. Header keys may repeat.</summary>
     public IReadOnlyList<RecordHeader> Headers { get; }
 
-    /// <summary>Who made the message, as its header <c>traceparent</c> says: to link to, or to be the parent of what is done for it. Null without one, or with one that W3C Trace Context ignores.</summary>
+    /// <summary>
+    /// The producer's trace context from the <c>traceparent</c> header, for use as a span link or parent. Null if the header is missing or
+    /// invalid under W3C Trace Context.
+    /// </summary>
     public ActivityContext? TraceContext => Headers.Count == 0 ? null : MessageSpans.ContextOf((RecordHeader[])Headers);
 
     /// <summary>The key as UTF-8 text.</summary>

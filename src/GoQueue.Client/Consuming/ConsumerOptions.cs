@@ -1,97 +1,116 @@
 namespace GoQueue.Client;
 
-/// <summary>What a consumer does when the offset it wants is no longer, or not yet, in the partition.</summary>
+/// <summary>What a consumer does when its offset is out of range: before the start or after the end of the partition.</summary>
 public enum OffsetResetPolicy
 {
-    /// <summary>The enumeration throws OffsetOutOfRange, and goes on after a seek. The default: nothing is skipped unseen.</summary>
+    /// <summary>
+    /// The enumeration throws OffsetOutOfRange, and can continue after a seek. This is the default, so that no message is skipped silently.
+    /// </summary>
     Fail,
 
-    /// <summary>Goes on at the start of the log, and tells <see cref="ConsumerOptions.OnReset"/>.</summary>
+    /// <summary>Resumes at the start of the log and invokes <see cref="ConsumerOptions.OnReset"/>.</summary>
     Earliest,
 
-    /// <summary>Goes on at the end, and tells <see cref="ConsumerOptions.OnReset"/>.</summary>
+    /// <summary>Resumes at the end of the log and invokes <see cref="ConsumerOptions.OnReset"/>.</summary>
     Latest,
 }
 
-/// <summary>A jump of a consumer's position that it did not ask for.</summary>
+/// <summary>An automatic reset of a consumer's position.</summary>
 /// <param name="Topic">The topic.</param>
 /// <param name="Partition">The partition.</param>
-/// <param name="From">The offset that is not there.</param>
-/// <param name="To">The offset it goes on at.</param>
+/// <param name="From">The offset that was out of range.</param>
+/// <param name="To">The offset at which the consumer resumes.</param>
 public readonly record struct OffsetReset(string Topic, int Partition, long From, long To);
 
-/// <summary>What a consumer sees of transactions.</summary>
+/// <summary>The isolation level, which determines which transactional messages a consumer sees.</summary>
 public enum Isolation
 {
-    /// <summary>Nothing of aborted ones; while one is open, reading stops at its first message until it has ended. The default.</summary>
+    /// <summary>
+    /// Skips aborted transactions, and stops at the first message of an open transaction until that transaction ends. This is the default.
+    /// </summary>
     Committed,
 
-    /// <summary>Everything that is stored, whatever becomes of it.</summary>
+    /// <summary>Reads all stored messages, including those of open and aborted transactions.</summary>
     Uncommitted,
 }
 
-/// <summary>What a consumer reads. Checked by <see cref="GoQueueClient.CreateConsumer"/>.</summary>
+/// <summary>Options for a consumer that reads by offset. Validated by <see cref="GoQueueClient.CreateConsumer"/>.</summary>
 public sealed record ConsumerOptions
 {
     /// <summary>The topic to read.</summary>
     public required string Topic { get; init; }
 
-    /// <summary>The partitions to read; null for all that the topic has when reading starts.</summary>
+    /// <summary>The partitions to read, or null for all partitions that the topic has when reading starts.</summary>
     public IReadOnlyList<int>? Partitions { get; init; }
 
-    /// <summary>Where partitions begin that <see cref="StartOffsets"/> does not name. Default earliest.</summary>
+    /// <summary>The start position for partitions that are not in <see cref="StartOffsets"/>. Default earliest.</summary>
     public StartPosition Start { get; init; } = StartPosition.Earliest;
 
-    /// <summary>Where single partitions begin: partition to offset.</summary>
+    /// <summary>Start offsets for individual partitions, by partition number.</summary>
     public IReadOnlyDictionary<int, long>? StartOffsets { get; init; }
 
     /// <summary>
-    /// For partitions in <see cref="StartOffsets"/>, the leader epoch of the last message read before (<see cref="MessageBatch.LastEpoch"/>,
-    /// <see cref="ConsumedMessage.LeaderEpoch"/>): with it a log that lost what was read in an earlier life of this program is noticed (<see cref="OnTruncated"/>).
+    /// For partitions in <see cref="StartOffsets"/>, the leader epoch of the last message that was read
+    /// (<see cref="MessageBatch.LastEpoch"/>, <see cref="ConsumedMessage.LeaderEpoch"/>). It lets the consumer detect that the log has lost
+    /// messages that the application read before it restarted; see <see cref="OnTruncated"/>.
     /// </summary>
     public IReadOnlyDictionary<int, int>? StartEpochs { get; init; }
 
-    /// <summary>What is seen of transactions. Default committed.</summary>
+    /// <summary>The isolation level. Default committed.</summary>
     public Isolation Isolation { get; init; } = Isolation.Committed;
 
-    /// <summary>Ends the enumeration at the ends that the partitions had when reading started; messages of transactions that were open then lie behind them. Default false: it goes on for ever.</summary>
+    /// <summary>
+    /// Whether the enumeration stops at the end offsets that the partitions had when reading started. Messages of transactions that were
+    /// open at that time count as after the end. Default false: the enumeration continues indefinitely.
+    /// </summary>
     public bool StopAtEnd { get; init; }
 
-    /// <summary>What to do when an offset is not in the partition. Default fail.</summary>
+    /// <summary>What to do when an offset is out of range. Default fail.</summary>
     public OffsetResetPolicy OnOutOfRange { get; init; } = OffsetResetPolicy.Fail;
 
-    /// <summary>Told of every jump that <see cref="OnOutOfRange"/> makes. Be quick; an exception ends the enumeration.</summary>
+    /// <summary>
+    /// Invoked for every reset that <see cref="OnOutOfRange"/> causes. It must return quickly. An exception ends the enumeration.
+    /// </summary>
     public Action<OffsetReset>? OnReset { get; init; }
 
-    /// <summary>What to do when messages that were read are not in the log any more, which takes a topic with unclean leader election, or one that is deleted and made again. Default fail.</summary>
+    /// <summary>
+    /// What to do when messages that were read are no longer in the log. This can happen only after an unclean leader election, or when the
+    /// topic is deleted and re-created. Default fail.
+    /// </summary>
     public TruncationPolicy OnTruncated { get; init; } = TruncationPolicy.Fail;
 
     /// <summary>
-    /// Told of every truncation that <see cref="TruncationPolicy.Continue"/> goes on after: on the enumerating thread, behind the last message read before and
-    /// ahead of the first one after. An exception ends the enumeration.
+    /// Invoked for every truncation with <see cref="TruncationPolicy.Continue"/>. It runs on the enumerating thread, after the last message
+    /// read before the truncation and before the next message. An exception ends the enumeration.
     /// </summary>
     public Action<LogTruncation>? OnTruncation { get; init; }
 
-    /// <summary>Also hands out messages beyond their <c>goqueue-ttl-ms</c>, which the log still keeps; to find out about one. Default false.</summary>
+    /// <summary>
+    /// Whether to also return messages whose <c>goqueue-ttl-ms</c> has expired but which are still in the log, for troubleshooting. Default
+    /// false.
+    /// </summary>
     public bool IncludeExpired { get; init; }
 
     /// <summary>
-    /// Where this program runs, in the words of the brokers' racks. Partitions that have an in-sync replica in the same rack are read from it instead of from their
-    /// leader: cheaper between zones, and a fetch later. What only the leader can answer goes there, and all reading does while that replica is not in sync, cannot
-    /// be reached or lags behind. Null, the default: always from the leader.
+    /// The rack in which this application runs, as named in the brokers' rack settings. If a partition has an in-sync replica in that rack,
+    /// the consumer reads from that replica instead of the leader. This reduces cross-zone traffic and adds one fetch of latency. Requests
+    /// that only the leader can serve still go to the leader. All reads go to the leader while the replica is out of sync, unreachable or
+    /// lagging. Default null: always read from the leader.
     /// </summary>
     public string? Rack { get; init; }
 
     /// <summary>
-    /// Bytes read ahead over all partitions, as received; one response always fits. Default 16 MiB; 64 KiB to 1 GiB. The connection holds up to
-    /// another 4 MiB per partition.
+    /// The maximum number of bytes prefetched across all partitions, as received. One response is always allowed. Default 16 MiB; 64 KiB to
+    /// 1 GiB. The connection buffers up to another 4 MiB per partition.
     /// </summary>
     public int PrefetchBytes { get; init; } = 16 << 20;
 
-    /// <summary>Bytes of one response; a single larger batch still comes. Default 1 MiB; 1 KiB to 32 MiB.</summary>
+    /// <summary>
+    /// The maximum size of one response in bytes. A single larger batch is still returned. Default 1 MiB; 1 KiB to 32 MiB.
+    /// </summary>
     public int MaxResponseBytes { get; init; } = 1 << 20;
 
-    /// <summary>Bytes that one compressed batch may inflate to. Default 64 MiB; 64 KiB to 1 GiB.</summary>
+    /// <summary>The maximum decompressed size of one batch in bytes. Default 64 MiB; 64 KiB to 1 GiB.</summary>
     public int MaxDecompressedBytes { get; init; } = 64 << 20;
 
     /// <exception cref="ArgumentException">An option is outside its bounds.</exception>

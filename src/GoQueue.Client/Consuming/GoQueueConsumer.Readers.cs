@@ -7,7 +7,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Client;
 
-/// <content>The readers of the partitions: begun, replaced, ended, and given back what they hold.</content>
+/// <content>Starts, replaces and stops the partition readers, and releases their buffers.</content>
 public sealed partial class GoQueueConsumer
 {
     /// <summary>Starts the readers that are missing: all of them at first, later those that failed.</summary>

@@ -8,13 +8,13 @@ using GoQueue.Core;
 namespace GoQueue.Client;
 
 /// <summary>
-/// Reads partitions of a topic by offset, in log order per partition. It reads ahead within <see cref="ConsumerOptions.PrefetchBytes"/>, and when a
-/// connection breaks it goes on at exactly the next offset, without repeats or gaps. One enumeration at a time; the other members are safe from any
-/// thread.
+/// Reads the partitions of a topic by offset, in log order within each partition. The consumer prefetches up to
+/// <see cref="ConsumerOptions.PrefetchBytes"/>. After a connection failure it resumes at exactly the next offset, without duplicates or
+/// gaps. Only one enumeration can run at a time; the other members are thread-safe.
 /// </summary>
 /// <remarks>
-/// An enumeration that ends may be followed by another one, which goes on where the last one stopped: after the last message handed out by
-/// <see cref="ReadAsync"/>, after the last batch handed out by <see cref="ReadBatchesAsync"/>. Positions live in memory only.
+/// A new enumeration continues where the previous one stopped: after the last message returned by <see cref="ReadAsync"/>, or after the
+/// last batch returned by <see cref="ReadBatchesAsync"/>. Positions are kept only in memory.
 /// </remarks>
 public sealed partial class GoQueueConsumer : IAsyncDisposable
 {
@@ -36,23 +36,23 @@ public sealed partial class GoQueueConsumer : IAsyncDisposable
         context = new ReaderContext(client, options, admin, catalog, nodes);
     }
 
-    /// <summary>How far the consumer is, by partition. Empty before the first enumeration.</summary>
+    /// <summary>The consumer's progress in each partition. Empty before the first enumeration.</summary>
     public IReadOnlyList<PartitionProgress> Progress => [.. context.AllProgress.Select(state => state.Snapshot())];
 
     internal ReaderContext Context => context;
 
-    /// <summary>The next offset of this partition to hand out; -1 when not known yet.</summary>
+    /// <summary>Returns the next offset that the consumer will return from a partition, or -1 if it is not known yet.</summary>
     /// <param name="partition">A partition that this consumer reads.</param>
     public long PositionOf(int partition) => context.Progress(partition).Position;
 
     /// <summary>
-    /// Makes reading of this partition go on at an offset. What was read ahead is dropped; a batch or message being looked at stays valid.
+    /// Moves the consumer to an offset in a partition. Prefetched messages are discarded; the current batch or message stays valid.
     /// </summary>
     /// <param name="partition">A partition that this consumer reads.</param>
-    /// <param name="offset">0 or more; whether it is in the log shows when it is read.</param>
+    /// <param name="offset">0 or more. An offset that is out of range is detected when it is read.</param>
     /// <param name="lastEpoch">
-    /// Leader epoch of the message before it, as it was read: a log that lost that message is then noticed (<see cref="ConsumerOptions.OnTruncated"/>). -1, the
-    /// default: what stands there now is read.
+    /// The leader epoch of the preceding message, as it was read. It lets the consumer detect that the log has lost that message
+    /// (<see cref="ConsumerOptions.OnTruncated"/>). The default, -1, skips this check.
     /// </param>
     public void Seek(int partition, long offset, int lastEpoch = -1)
     {
@@ -75,11 +75,11 @@ public sealed partial class GoQueueConsumer : IAsyncDisposable
         }
     }
 
-    /// <summary>Reads messages one by one, each a copy of its own. Positions move with every message.</summary>
+    /// <summary>Reads messages one at a time. Each message owns a copy of its data. The position advances with every message.</summary>
     /// <param name="cancellationToken">Ends the enumeration.</param>
     /// <exception cref="GoQueueException">
     /// UnknownTopic, UnknownPartition, OffsetOutOfRange (see <see cref="ConsumerOptions.OnOutOfRange"/>), LogTruncated (see
-    /// <see cref="ConsumerOptions.OnTruncated"/>), CorruptBatch, or what else is not worth a retry. Retriable failures are retried for ever.
+    /// <see cref="ConsumerOptions.OnTruncated"/>), CorruptBatch, or another non-retriable error. Retriable errors are retried indefinitely.
     /// </exception>
     public async IAsyncEnumerable<ConsumedMessage> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
@@ -114,15 +114,15 @@ public sealed partial class GoQueueConsumer : IAsyncDisposable
     }
 
     /// <summary>
-    /// Reads messages as they come, many at a time, and decodes them in place. A batch is valid until the next step of the enumeration. Positions
-    /// move when a batch is handed out.
+    /// Reads messages in batches as they arrive, and decodes them without copying. A batch is valid until the enumeration advances. The
+    /// position advances when a batch is returned.
     /// </summary>
     /// <param name="cancellationToken">Ends the enumeration.</param>
     /// <exception cref="GoQueueException">See <see cref="ReadAsync"/>.</exception>
     public IAsyncEnumerable<MessageBatch> ReadBatchesAsync(CancellationToken cancellationToken = default) =>
         EnumerateAsync(movesPosition: true, cancellationToken);
 
-    /// <summary>Ends reading and closes the connection. An enumeration under way throws <see cref="ObjectDisposedException"/>.</summary>
+    /// <summary>Stops reading and closes the connection. An active enumeration throws <see cref="ObjectDisposedException"/>.</summary>
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref disposed, 1) != 0)

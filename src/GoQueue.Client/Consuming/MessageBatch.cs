@@ -4,9 +4,9 @@ using GoQueue.Core.Records;
 namespace GoQueue.Client;
 
 /// <summary>
-/// Messages of one partition as they came over the wire. <c>foreach (MessageView message in batch)</c> decodes them in place and allocates nothing;
-/// it may be walked more than once. Broker records, expired messages and those outside the asked range are left out, so a batch may be empty.
-/// Valid until the enumeration of the consumer takes its next step.
+/// Messages of one partition in wire format. <c>foreach (MessageView message in batch)</c> decodes them without copying or allocating, and
+/// can be repeated. It skips the broker's internal records, expired messages and messages outside the requested range, so a batch may be
+/// empty. The batch is valid until the consumer's enumeration advances.
 /// </summary>
 public sealed class MessageBatch
 {
@@ -43,22 +43,22 @@ public sealed class MessageBatch
     /// <summary>The partition.</summary>
     public int Partition { get; }
 
-    /// <summary>Where reading goes on after this batch.</summary>
+    /// <summary>The offset at which reading continues after this batch.</summary>
     public long NextOffset { get; }
 
     /// <summary>
-    /// Leader epoch of the last record before <see cref="NextOffset"/>; -1 when it is not known. Kept along with that offset and given to
-    /// <see cref="ConsumerOptions.StartEpochs"/> or <see cref="GoQueueConsumer.Seek"/>, it lets a log be noticed that lost what was read.
+    /// The leader epoch of the last record before <see cref="NextOffset"/>, or -1 if unknown. Store it with that offset and pass it to
+    /// <see cref="ConsumerOptions.StartEpochs"/> or <see cref="GoQueueConsumer.Seek"/> to detect log truncation.
     /// </summary>
     public int LastEpoch => Trail.LastEpoch;
 
-    /// <summary>End of the partition, as far as readers may see, when the batch was sent.</summary>
+    /// <summary>The high watermark of the partition when the batch was sent.</summary>
     public long HighWatermark { get; }
 
-    /// <summary>Start of the partition when the batch was sent; -1 when a new leader did not know it yet.</summary>
+    /// <summary>The log start offset when the batch was sent, or -1 if a new leader did not know it yet.</summary>
     public long LogStartOffset { get; }
 
-    /// <summary>Bytes of the record batches.</summary>
+    /// <summary>The size of the record batches in bytes.</summary>
     public int Bytes => length;
 
     /// <summary>The first offset asked for; a record batch may begin before it.</summary>
@@ -71,13 +71,13 @@ public sealed class MessageBatch
     /// <summary>What it counts for in the prefetch.</summary>
     internal int HeldBytes => buffer.Length;
 
-    /// <summary>Walks the messages in offset order.</summary>
-    /// <exception cref="GoQueueException">While walking: a compressed batch is damaged or inflates beyond the limit.</exception>
+    /// <summary>Enumerates the messages in offset order.</summary>
+    /// <exception cref="GoQueueException">During enumeration: a compressed batch is corrupt or exceeds the decompression limit.</exception>
     public Enumerator GetEnumerator() => new(this);
 
     internal void Release() => buffer.Release();
 
-    /// <summary>Walks the messages of a batch.</summary>
+    /// <summary>Enumerates the messages of a batch.</summary>
     public ref struct Enumerator
     {
         private readonly MessageBatch batch;
@@ -95,10 +95,10 @@ public sealed class MessageBatch
             batches = new RecordBatchSequence(batch.buffer.Span.Slice(batch.start, batch.length));
         }
 
-        /// <summary>The message.</summary>
+        /// <summary>The current message.</summary>
         public MessageView Current { get; private set; }
 
-        /// <summary>Goes to the next message; false at the end.</summary>
+        /// <summary>Advances to the next message. Returns false at the end of the batch.</summary>
         public bool MoveNext()
         {
             while (true)
@@ -126,7 +126,7 @@ public sealed class MessageBatch
             }
         }
 
-        /// <summary>Gives back what a compressed batch was inflated into.</summary>
+        /// <summary>Releases the decompression buffer.</summary>
         public void Dispose()
         {
             if (isInBatch)

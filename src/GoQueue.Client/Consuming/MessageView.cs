@@ -2,7 +2,7 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Client;
 
-/// <summary>A message of a <see cref="MessageBatch"/>, looked at in place: valid until the next step of the loop over the batch.</summary>
+/// <summary>A zero-copy view of a message in a <see cref="MessageBatch"/>. It is valid until the loop over the batch advances.</summary>
 public readonly ref struct MessageView
 {
     private readonly Record record;
@@ -14,33 +14,36 @@ public readonly ref struct MessageView
         LeaderEpoch = leaderEpoch;
     }
 
-    /// <summary>Its position in the partition.</summary>
+    /// <summary>The message's offset in the partition.</summary>
     public long Offset => record.Offset.Value;
 
-    /// <summary>The leadership that it was stored under; with the offset it names the message for good, see <see cref="ConsumerOptions.StartEpochs"/>.</summary>
+    /// <summary>
+    /// The leader epoch in which the message was stored. The epoch and the offset together identify the message permanently; see
+    /// <see cref="ConsumerOptions.StartEpochs"/>.
+    /// </summary>
     public int LeaderEpoch { get; }
 
-    /// <summary>Create time, milliseconds since 1970.</summary>
+    /// <summary>The message timestamp as Unix time in milliseconds.</summary>
     public long TimestampMillis => record.Timestamp.Value;
 
-    /// <summary>Create time.</summary>
+    /// <summary>The message timestamp.</summary>
     public DateTimeOffset Timestamp => DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(record.Timestamp.Value, -62135596800000, 253402300799999));
 
-    /// <summary>Its lane.</summary>
+    /// <summary>The message priority.</summary>
     public PriorityLane Priority { get; }
 
-    /// <summary>Empty when the message has no key; see <see cref="KeyIsNull"/>.</summary>
+    /// <summary>The key. Empty if the message has none; see <see cref="KeyIsNull"/>.</summary>
     public ReadOnlySpan<byte> Key => record.Key;
 
     /// <summary>Whether the message has no key.</summary>
     public bool KeyIsNull => record.KeyIsNull;
 
-    /// <summary>Empty when the message has no value; see <see cref="ValueIsNull"/>.</summary>
+    /// <summary>The value. Empty if the message has none; see <see cref="ValueIsNull"/>.</summary>
     public ReadOnlySpan<byte> Value => record.Value;
 
-    /// <summary>Whether the message has no value, which removes its key from a compacted topic.</summary>
+    /// <summary>Whether the message has no value. Such a message (a tombstone) removes its key from a compacted topic.</summary>
     public bool ValueIsNull => record.ValueIsNull;
 
-    /// <summary>In the order they were written; keys may repeat.</summary>
+    /// <summary>The headers in the order in which they were written. Header keys may repeat.</summary>
     public RecordHeaders Headers => record.Headers;
 }

@@ -1,6 +1,6 @@
 namespace GoQueue.Client;
 
-/// <summary>Where a consumer begins to read.</summary>
+/// <summary>The position at which a consumer starts to read.</summary>
 public readonly record struct StartPosition
 {
     private StartPosition(StartKind kind, long value)
@@ -9,10 +9,10 @@ public readonly record struct StartPosition
         Value = value;
     }
 
-    /// <summary>The first message still kept.</summary>
+    /// <summary>The oldest retained message.</summary>
     public static StartPosition Earliest => new(StartKind.Earliest, 0);
 
-    /// <summary>The first message that comes after reading started.</summary>
+    /// <summary>The first message published after reading starts.</summary>
     public static StartPosition Latest => new(StartKind.Latest, 0);
 
     internal StartKind Kind { get; }
@@ -20,7 +20,7 @@ public readonly record struct StartPosition
     /// <summary>The offset, or the time in Unix milliseconds.</summary>
     internal long Value { get; }
 
-    /// <summary>This offset, in every partition that has no other.</summary>
+    /// <summary>The given offset, in every partition that has no start offset of its own.</summary>
     /// <param name="offset">0 or more.</param>
     public static StartPosition AtOffset(long offset)
     {
@@ -28,7 +28,7 @@ public readonly record struct StartPosition
         return new StartPosition(StartKind.Offset, offset);
     }
 
-    /// <summary>The first message with a timestamp at or after this time; the end when there is none.</summary>
+    /// <summary>The first message with a timestamp at or after the given time, or the end of the partition if there is none.</summary>
     public static StartPosition AtTime(DateTimeOffset time) => new(StartKind.Time, time.ToUnixTimeMilliseconds());
 }
 

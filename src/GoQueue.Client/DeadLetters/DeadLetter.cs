@@ -4,7 +4,9 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Client;
 
-/// <summary>A message that a group gave up, as its dead-letter topic keeps it: key, value and headers are those of the original.</summary>
+/// <summary>
+/// A message that a consumer group dead-lettered, as stored in the dead-letter topic. It has the key, value and headers of the original.
+/// </summary>
 public sealed class DeadLetter
 {
     /// <summary>What the broker adds begins with this.</summary>
@@ -16,8 +18,8 @@ public sealed class DeadLetter
     /// <summary>Names the letter that a message was sent again from, as topic/partition/offset, so that traces show one life.</summary>
     internal const string RedrivenFromHeader = "goqueue-redriven-from";
 
-    /// <summary>Reads what the headers say.</summary>
-    /// <param name="message">Of a dead-letter topic.</param>
+    /// <summary>Parses the dead-letter headers of a message.</summary>
+    /// <param name="message">A message from a dead-letter topic.</param>
     public DeadLetter(ConsumedMessage message)
     {
         Message = message;
@@ -33,25 +35,25 @@ public sealed class DeadLetter
         }
     }
 
-    /// <summary>The letter: where it stands, its key, value and headers.</summary>
+    /// <summary>The dead-lettered message, with its partition and offset in the dead-letter topic.</summary>
     public ConsumedMessage Message { get; }
 
-    /// <summary>Why it was given up; null when it does not say.</summary>
+    /// <summary>Why the message was dead-lettered, or null if no reason was recorded.</summary>
     public string? Reason { get; }
 
-    /// <summary>The group that gave it up.</summary>
+    /// <summary>The group that dead-lettered the message.</summary>
     public string? Group { get; }
 
-    /// <summary>How often it was tried.</summary>
+    /// <summary>The number of delivery attempts.</summary>
     public int Attempts { get; }
 
-    /// <summary>How often it was sent again from the dead letters before.</summary>
+    /// <summary>How many times the message has been redriven before.</summary>
     public int Redrives { get; }
 
-    /// <summary>Where it was published; null when it does not say.</summary>
+    /// <summary>The original topic and partition, or null if they were not recorded.</summary>
     public PartitionName? Source { get; }
 
-    /// <summary>Its offset there; -1 when it does not say.</summary>
+    /// <summary>The original offset, or -1 if it was not recorded.</summary>
     public long SourceOffset { get; } = -1;
 
     /// <summary>The message to be sent again: without what says that it was dead, and counted.</summary>

@@ -5,8 +5,9 @@ using GoQueue.Core;
 namespace GoQueue.Client;
 
 /// <summary>
-/// Dead letters: messages that a consumer group gave up. Those of the topic <c>orders</c> are in <c>orders.dlq</c>, a topic like any other. Sending them again is the work of a
-/// group of the same name, so what was sent is not sent again by the next run. Safe to use from any thread.
+/// Reads and redrives dead-lettered messages. The dead-letter queue (DLQ) of the topic <c>orders</c> is the ordinary topic
+/// <c>orders.dlq</c>. A consumer group with the same name tracks redrives, so a later run does not redrive a message twice. This class is
+/// thread-safe.
 /// </summary>
 public sealed class GoQueueDeadLetters
 {
@@ -21,17 +22,20 @@ public sealed class GoQueueDeadLetters
         this.options = options;
     }
 
-    /// <summary>The dead-letter topic of a topic; itself when it is one.</summary>
-    /// <param name="topic">Name of the topic.</param>
+    /// <summary>Returns the name of a topic's dead-letter topic. A dead-letter topic's name is returned unchanged.</summary>
+    /// <param name="topic">The topic name.</param>
     public static string TopicOf(string topic) => IsDeadLetterTopic(topic) ? topic : topic + Suffix;
 
-    /// <summary>Whether a topic is for dead letters, by its name.</summary>
-    /// <param name="topic">Name of the topic.</param>
+    /// <summary>Returns whether a topic name is that of a dead-letter topic.</summary>
+    /// <param name="topic">The topic name.</param>
     public static bool IsDeadLetterTopic(string topic) => topic.EndsWith(Suffix, StringComparison.Ordinal);
 
-    /// <summary>Letters that were not sent again, by partition of the dead-letter topic. Codes: UnknownTopic when there never were any.</summary>
+    /// <summary>
+    /// Counts the messages that have not been redriven, for each partition of the dead-letter topic. Fails with UnknownTopic if no message
+    /// was ever dead-lettered.
+    /// </summary>
     /// <param name="topic">The topic, or its dead-letter topic.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<ConsumerGroupPosition>> CountAsync(string topic, CancellationToken cancellationToken = default)
     {
         string letters = TopicOf(topic);
@@ -65,10 +69,12 @@ public sealed class GoQueueDeadLetters
         return new ConsumerGroupPosition(new PartitionName(letters, partition), null, offsets.LogStart, offsets.HighWatermark, oldest is null ? 0 : offsets.Messages!.Value, age, 0, null);
     }
 
-    /// <summary>Reads letters from the first one on that was not sent again, and changes nothing. Ends with what is there now.</summary>
+    /// <summary>
+    /// Reads dead-lettered messages without consuming them, from the first one that has not been redriven to the current end.
+    /// </summary>
     /// <param name="topic">The topic, or its dead-letter topic.</param>
     /// <param name="cancellationToken">Ends the enumeration.</param>
-    /// <exception cref="GoQueueException">UnknownTopic when there never were any.</exception>
+    /// <exception cref="GoQueueException">UnknownTopic if no message was ever dead-lettered.</exception>
     public async IAsyncEnumerable<DeadLetter> PeekAsync(string topic, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         IReadOnlyList<ConsumerGroupPosition> positions = await CountAsync(topic, cancellationToken).ConfigureAwait(false);
@@ -89,12 +95,16 @@ public sealed class GoQueueDeadLetters
     }
 
     /// <summary>
-    /// Sends letters again in the order in which the group gets them, and is done with each in the transaction that stores it: each is sent once, also when the run is cut off.
+    /// Redrives messages in the order in which the group receives them. Each message is acknowledged in the transaction that republishes
+    /// it, so it is redriven exactly once even if the run is interrupted.
     /// </summary>
     /// <param name="topic">The topic, or its dead-letter topic.</param>
-    /// <param name="redrive">Which, and where to.</param>
-    /// <param name="cancellationToken">Ends it after what is on its way.</param>
-    /// <exception cref="GoQueueException">UnknownTopic when there never were any; or why a letter could not be stored: it stays, and the run ends.</exception>
+    /// <param name="redrive">The messages to redrive and their target.</param>
+    /// <param name="cancellationToken">Stops the run after in-flight messages complete.</param>
+    /// <exception cref="GoQueueException">
+    /// UnknownTopic if no message was ever dead-lettered, or the reason why a message could not be stored. That message stays in the
+    /// dead-letter topic, and the run ends.
+    /// </exception>
     public async Task<RedriveReport> RedriveAsync(string topic, RedriveOptions? redrive = null, CancellationToken cancellationToken = default)
     {
         RedriveOptions checkedOptions = redrive ?? new RedriveOptions();

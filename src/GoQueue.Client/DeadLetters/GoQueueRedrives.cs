@@ -4,8 +4,9 @@ using GoQueue.Contracts.V1;
 namespace GoQueue.Client;
 
 /// <summary>
-/// Sending dead letters again as jobs of the cluster, which go on without this client and whichever node dies. A plan says what would be sent where, and is done by its id. To choose letters by
-/// code of your own use <see cref="GoQueueDeadLetters.RedriveAsync"/>. Safe to use from any thread. Failures are <see cref="GoQueueException"/>.
+/// Redrives dead-lettered messages as cluster jobs, which continue if this client disconnects or a node fails. A plan shows which messages
+/// would be sent to which topics, and is started by its id. To select messages with your own code, use
+/// <see cref="GoQueueDeadLetters.RedriveAsync"/>. This class is thread-safe. Failures throw <see cref="GoQueueException"/>.
 /// </summary>
 public sealed class GoQueueRedrives
 {
@@ -22,45 +23,55 @@ public sealed class GoQueueRedrives
         this.time = time;
     }
 
-    /// <summary>Looks through the letters and sends nothing. Codes: InvalidArgument, UnknownTopic, PermissionDenied.</summary>
-    /// <param name="plan">Which letters of which dead-letter topic, where to and how fast.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>
+    /// Scans the dead-lettered messages and creates a plan. Sends nothing. Error codes: InvalidArgument, UnknownTopic, PermissionDenied.
+    /// </summary>
+    /// <param name="plan">The dead-letter topic, the filters, the target and the rate.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<Redrive> PlanAsync(RedrivesPlanRequest plan, CancellationToken cancellationToken = default) =>
         (await caller.CallAsync(Service + "Plan", plan, RedrivesPlanResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false)).Redrive;
 
-    /// <summary>Does what was planned, or goes on with what was paused or has failed. Codes: UnknownJob, PreconditionFailed when other letters fit the plan by now, PermissionDenied.</summary>
-    /// <param name="id">Of the plan.</param>
-    /// <param name="cancellationToken">Stops waiting; it may have begun.</param>
+    /// <summary>
+    /// Starts a planned job, or resumes a paused or failed one. Error codes: UnknownJob, PreconditionFailed if the messages that match the
+    /// plan have changed, PermissionDenied.
+    /// </summary>
+    /// <param name="id">The plan id.</param>
+    /// <param name="cancellationToken">Cancels the wait. The job may still have started.</param>
     public async Task<Redrive> StartAsync(long id, CancellationToken cancellationToken = default) =>
         (await caller.CallAsync(Service + "Start", new RedrivesStartRequest { Id = id }, RedrivesStartResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false)).Redrive;
 
-    /// <summary>Stops after what is on its way, until it is started again. Codes: UnknownJob, PreconditionFailed when it does not run, PermissionDenied.</summary>
-    /// <param name="id">Of the redrive.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>
+    /// Pauses a job after its in-flight messages complete. Error codes: UnknownJob, PreconditionFailed if the job is not running,
+    /// PermissionDenied.
+    /// </summary>
+    /// <param name="id">The job id.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<Redrive> PauseAsync(long id, CancellationToken cancellationToken = default) =>
         (await caller.CallAsync(Service + "Pause", new RedrivesPauseRequest { Id = id }, RedrivesPauseResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false)).Redrive;
 
-    /// <summary>Stops for good after what is on its way. Codes: as for a pause.</summary>
-    /// <param name="id">Of the redrive.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>
+    /// Permanently cancels a job after its in-flight messages complete. The error codes are those of <see cref="PauseAsync"/>.
+    /// </summary>
+    /// <param name="id">The job id.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<Redrive> CancelAsync(long id, CancellationToken cancellationToken = default) =>
         (await caller.CallAsync(Service + "Cancel", new RedrivesCancelRequest { Id = id }, RedrivesCancelResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false)).Redrive;
 
-    /// <summary>How far it is. Codes: UnknownJob.</summary>
-    /// <param name="id">Of the redrive.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Returns the state and progress of a job. Error codes: UnknownJob.</summary>
+    /// <param name="id">The job id.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<Redrive> GetAsync(long id, CancellationToken cancellationToken = default) =>
         (await caller.CallAsync(Service + "Get", new RedrivesGetRequest { Id = id }, RedrivesGetResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false)).Redrive;
 
-    /// <summary>Plans and jobs, the newest first.</summary>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Lists plans and jobs, newest first.</summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<Redrive>> ListAsync(CancellationToken cancellationToken = default) =>
         (await caller.CallAsync(Service + "List", new RedrivesListRequest(), RedrivesListResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false)).Redrives;
 
-    /// <summary>Returns when it no longer runs, and how it stands then.</summary>
-    /// <param name="id">Of the redrive.</param>
-    /// <param name="onProgress">Told every moment; null for nobody.</param>
-    /// <param name="cancellationToken">Stops waiting; the redrive goes on.</param>
+    /// <summary>Waits until a job is no longer running, and returns its state.</summary>
+    /// <param name="id">The job id.</param>
+    /// <param name="onProgress">An optional callback that is invoked periodically with the job's progress.</param>
+    /// <param name="cancellationToken">Cancels the wait. The job continues.</param>
     public async Task<Redrive> WaitAsync(long id, Action<Redrive>? onProgress = null, CancellationToken cancellationToken = default)
     {
         while (true)

@@ -1,24 +1,32 @@
 namespace GoQueue.Client;
 
-/// <summary>Which dead letters are sent again, and where. Checked by <see cref="GoQueueDeadLetters.RedriveAsync"/>.</summary>
+/// <summary>
+/// Selects the dead-lettered messages to redrive and their target. Validated by <see cref="GoQueueDeadLetters.RedriveAsync"/>.
+/// </summary>
 public sealed record RedriveOptions
 {
-    /// <summary>Only those for which it answers true; null, the default: all.</summary>
+    /// <summary>Redrives only the messages for which this predicate returns true. Default null: all messages.</summary>
     public Func<DeadLetter, bool>? Where { get; init; }
 
-    /// <summary>The topic to send to. Null, the default: back to where each came from, where every group gets it again, not only the one that gave it up.</summary>
+    /// <summary>
+    /// The target topic. Default null: each message returns to its source topic, where every group receives it again, not only the group
+    /// that dead-lettered it.
+    /// </summary>
     public string? To { get; init; }
 
-    /// <summary>Messages a second at most; null, the default: as fast as they are stored.</summary>
+    /// <summary>The maximum number of messages per second. Default null: no limit.</summary>
     public double? Rate { get; init; }
 
-    /// <summary>End after so many; null, the default: when all that were there at the start are seen.</summary>
+    /// <summary>Stops after this many messages. Default null: stops after examining all messages that existed at the start.</summary>
     public long? Max { get; init; }
 
-    /// <summary>A letter that was sent again so often before stays, so that one that always fails does not go round for ever. Default 3; at least 1.</summary>
+    /// <summary>
+    /// A message that has already been redriven this many times is left in place, so that a poison message does not loop forever. Default
+    /// 3; at least 1.
+    /// </summary>
     public int MaxRedrives { get; init; } = 3;
 
-    /// <summary>Told after each letter that was stored again; for progress. Be quick.</summary>
+    /// <summary>Invoked after each message is republished, to report progress. It must return quickly.</summary>
     public Action<DeadLetter>? OnRedriven { get; init; }
 
     /// <exception cref="ArgumentException">An option is outside its bounds.</exception>
@@ -33,8 +41,8 @@ public sealed record RedriveOptions
     }
 }
 
-/// <summary>What became of the dead letters that were there.</summary>
-/// <param name="Redriven">Stored again, and done as dead letters.</param>
-/// <param name="Left">Left where they are: not asked for.</param>
-/// <param name="TooOften">Left where they are: sent again too often before.</param>
+/// <summary>The result of a redrive.</summary>
+/// <param name="Redriven">Messages that were republished and acknowledged in the dead-letter topic.</param>
+/// <param name="Left">Messages left in place because they were not selected.</param>
+/// <param name="TooOften">Messages left in place because they have reached the redrive limit.</param>
 public sealed record RedriveReport(long Redriven, long Left, long TooOften);

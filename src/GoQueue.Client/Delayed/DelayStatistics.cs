@@ -1,9 +1,9 @@
 namespace GoQueue.Client;
 
-/// <summary>What the delayed messages of a topic came to.</summary>
-/// <param name="Pending">Those that wait.</param>
-/// <param name="Delivered">Those that were delivered, ever.</param>
-/// <param name="LatenessP50">Half of them were not later, since the leaders of the partitions began.</param>
-/// <param name="LatenessP99">99 of 100 were not.</param>
-/// <param name="LatenessMax">None was.</param>
+/// <summary>Statistics of a topic's delayed messages.</summary>
+/// <param name="Pending">The number of pending messages.</param>
+/// <param name="Delivered">The total number of messages ever delivered.</param>
+/// <param name="LatenessP50">The median delivery lateness since the current partition leaders took over.</param>
+/// <param name="LatenessP99">The 99th percentile of the lateness.</param>
+/// <param name="LatenessMax">The maximum lateness.</param>
 public sealed record DelayStatistics(long Pending, long Delivered, TimeSpan LatenessP50, TimeSpan LatenessP99, TimeSpan LatenessMax);

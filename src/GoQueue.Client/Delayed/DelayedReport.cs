@@ -1,11 +1,14 @@
 namespace GoQueue.Client;
 
-/// <summary>What names a delayed message until it is delivered; then it gets another offset.</summary>
-/// <param name="Topic">Its topic.</param>
-/// <param name="Partition">Its partition, now and later.</param>
-/// <param name="Offset">The place of its schedule in the partition.</param>
+/// <summary>Identifies a delayed message until it is delivered. The message gets a new offset on delivery.</summary>
+/// <param name="Topic">The message's topic.</param>
+/// <param name="Partition">The message's partition, before and after delivery.</param>
+/// <param name="Offset">The offset of the pending message in the partition.</param>
 public readonly record struct DelayedReport(string Topic, int Partition, long Offset)
 {
-    /// <summary>A message with its <see cref="ProducerMessage.MessageId"/> was there already: this is the place of that one, which may have been delivered or cancelled since.</summary>
+    /// <summary>
+    /// Whether a message with the same <see cref="ProducerMessage.MessageId"/> was already stored. The report then identifies the original,
+    /// which may since have been delivered or cancelled.
+    /// </summary>
     public bool IsDuplicate { get; init; }
 }

@@ -23,37 +23,39 @@ public sealed class WaitingMessage
         Headers = [.. content.Headers.Select(static header => new RecordHeader(header.Key, header.Value.Memory))];
     }
 
-    /// <summary>Its topic.</summary>
+    /// <summary>The message's topic.</summary>
     public string Topic { get; }
 
-    /// <summary>Its partition.</summary>
+    /// <summary>The message's partition.</summary>
     public int Partition { get; }
 
-    /// <summary>Names it in its partition until it is delivered.</summary>
+    /// <summary>The offset that identifies the message in its partition until it is delivered.</summary>
     public long Offset { get; }
 
-    /// <summary>Not before.</summary>
+    /// <summary>The earliest delivery time.</summary>
     public DateTimeOffset DeliverAt { get; }
 
-    /// <summary>The name that its publisher gave it; null when it has none.</summary>
+    /// <summary>The schedule key that the producer set, or null if there is none.</summary>
     public string? ScheduleKey { get; }
 
-    /// <summary>Who published it, or made its schedule: a user, or an address where nobody is asked who they are. Null when that is not known.</summary>
+    /// <summary>
+    /// The user who published the message or created its schedule, or the client address if authentication is off. Null if unknown.
+    /// </summary>
     public string? Producer { get; }
 
-    /// <summary>When it was published.</summary>
+    /// <summary>When the message was published.</summary>
     public DateTimeOffset PublishedAt { get; }
 
-    /// <summary>Its lane.</summary>
+    /// <summary>The message priority.</summary>
     public Core.Records.PriorityLane Priority { get; }
 
-    /// <summary>Null when the message has no key, which differs from an empty one.</summary>
+    /// <summary>The key, or null if the message has none. A null key differs from an empty key.</summary>
     public byte[]? Key { get; }
 
-    /// <summary>Null when the message has no value.</summary>
+    /// <summary>The value, or null if the message has none.</summary>
     public byte[]? Value { get; }
 
-    /// <summary>In the order they were written; keys may repeat.</summary>
+    /// <summary>The headers in the order in which they were written. Header keys may repeat.</summary>
     public IReadOnlyList<RecordHeader> Headers { get; }
 
     /// <summary>The key as UTF-8 text.</summary>

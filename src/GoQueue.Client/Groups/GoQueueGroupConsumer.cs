@@ -5,13 +5,15 @@ using GoQueue.Client.Transactions;
 namespace GoQueue.Client;
 
 /// <summary>
-/// Shares the messages of topics with every other consumer of the same group: each message goes to one of them, and comes again, perhaps elsewhere, until one has acknowledged it.
-/// Nothing is lost when a consumer dies. Enumerate it and settle each message, or give <see cref="RunAsync"/> a handler. One enumeration or run at a time; the other members
-/// are safe from any thread.
+/// Shares the messages of topics with the other consumers of the same group. Each message is delivered to one consumer, and is redelivered,
+/// possibly to another consumer, until it is acknowledged. No message is lost if a consumer crashes. Either enumerate the consumer and
+/// settle each message, or pass a handler to <see cref="RunAsync"/>. Only one enumeration or run can be active at a time; the other members
+/// are thread-safe.
 /// </summary>
 /// <remarks>
-/// In a shared group (the default) everybody takes messages from every partition. In an exclusive one each partition belongs to one member, which reads it in order;
-/// this consumer joins when it is first enumerated, and stays a member until it is disposed.
+/// In a shared group (the default), every consumer receives messages from every partition. In an exclusive group, each partition is
+/// assigned to one member, which reads it in order. The consumer joins an exclusive group when it is first enumerated, and stays a member
+/// until it is disposed.
 /// </remarks>
 public sealed class GoQueueGroupConsumer : IAsyncDisposable
 {
@@ -28,14 +30,18 @@ public sealed class GoQueueGroupConsumer : IAsyncDisposable
         membership = context.Options.IsExclusive ? new GroupMembership(context) : null;
     }
 
-    /// <summary>In an exclusive group, the partitions that are read here now. Empty in a shared one.</summary>
+    /// <summary>The partitions currently assigned to this consumer in an exclusive group. Empty in a shared group.</summary>
     public IReadOnlyList<PartitionName> Assignment => membership?.Assignment ?? [];
 
     /// <summary>
-    /// Takes messages one by one. When the enumeration ends, what it did not hand out goes back to the group; what it did can still be settled until this consumer is disposed.
+    /// Receives messages one at a time. When the enumeration ends, prefetched messages are released to the group. Messages that were
+    /// already returned can still be settled until the consumer is disposed.
     /// </summary>
     /// <param name="cancellationToken">Ends the enumeration.</param>
-    /// <exception cref="GoQueueException">UnknownTopic, InvalidGroupName, GroupTypeMismatch, DuplicateInstance, or what else is not worth a retry. Retriable failures are retried for ever.</exception>
+    /// <exception cref="GoQueueException">
+    /// UnknownTopic, InvalidGroupName, GroupTypeMismatch, DuplicateInstance, or another non-retriable error. Retriable errors are retried
+    /// indefinitely.
+    /// </exception>
     public async IAsyncEnumerable<GroupMessage> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         MessageSource source = Begin();
@@ -63,13 +69,14 @@ public sealed class GoQueueGroupConsumer : IAsyncDisposable
     }
 
     /// <summary>
-    /// Hands every message to <paramref name="handler"/>, up to <see cref="GroupConsumerOptions.Concurrency"/> at a time: acknowledged when it returns, returned to the group when it throws
-    /// (the topic says how often that is tried), unless it has settled the message itself. Leases are renewed meanwhile. It ends when <paramref name="stop"/> is
-    /// cancelled: takes nothing new, gives back what was not begun, and waits for what was, up to <see cref="GroupConsumerOptions.StopTimeout"/>. In a generic host this is the body of
-    /// <c>BackgroundService.ExecuteAsync</c>.
+    /// Passes each message to <paramref name="handler"/>, up to <see cref="GroupConsumerOptions.Concurrency"/> at a time, and renews leases
+    /// while it runs. Unless the handler settles the message itself, the message is acknowledged when the handler returns and nacked when
+    /// it throws. The topic's settings limit the number of attempts. When <paramref name="stop"/> is cancelled, the consumer stops polling,
+    /// releases the messages that it has not started, and waits up to <see cref="GroupConsumerOptions.StopTimeout"/> for running handlers.
+    /// In a generic host, call this method from <c>BackgroundService.ExecuteAsync</c>.
     /// </summary>
-    /// <param name="handler">Its token is cancelled only when stopping takes too long.</param>
-    /// <param name="stop">Ends it in good order, without an exception.</param>
+    /// <param name="handler">Processes a message. Its token is cancelled only if stopping times out.</param>
+    /// <param name="stop">Stops the run gracefully, without an exception.</param>
     /// <exception cref="GoQueueException">See <see cref="ReadAsync"/>.</exception>
     public async Task RunAsync(Func<GroupMessage, CancellationToken, Task> handler, CancellationToken stop = default)
     {
@@ -86,15 +93,23 @@ public sealed class GoQueueGroupConsumer : IAsyncDisposable
     }
 
     /// <summary>
-    /// Consumes, transforms and produces exactly once: hands messages to <paramref name="handler"/> with a transaction that takes what it publishes, acknowledges them in the same
-    /// transaction, and commits it. Whatever fails or dies on the way, the group gets the messages again and nobody sees what was published for them. When the handler throws, each half
-    /// of its messages is tried alone, down to the ones that do not work, which are returned to the group as failed. Readers of what it publishes must read committed messages only, as they do by default.
+    /// Runs an exactly-once consume-transform-produce loop. The consumer passes messages to <paramref name="handler"/> with a transaction
+    /// to publish through, acknowledges them in that transaction, and commits it. After any failure or crash before the commit, the
+    /// messages are redelivered and their output is never visible. If the handler throws, the consumer splits the messages in half and
+    /// retries each half until it isolates the failing messages, which it nacks. Consumers of the output must use read-committed isolation,
+    /// which is the default.
     /// </summary>
-    /// <param name="transactionalId">Another one for each consumer that runs, the same after a restart; for example the group and the name of the machine.</param>
-    /// <param name="handler">What it does besides publishing through the transaction may happen again.</param>
-    /// <param name="maxMessages">In one transaction: those that are there, up to so many. 1 to 10000.</param>
-    /// <param name="stop">Ends it after the transaction under way, without an exception.</param>
-    /// <exception cref="GoQueueException">InvalidProducerEpoch when another consumer runs with the transactional id; else see <see cref="ReadAsync"/>.</exception>
+    /// <param name="transactionalId">
+    /// Unique per running consumer and stable across restarts, for example the group name and the host name.
+    /// </param>
+    /// <param name="handler">Processes the messages. Side effects outside the transaction may be repeated.</param>
+    /// <param name="maxMessages">
+    /// The maximum number of messages per transaction, 1 to 10000. A transaction takes only those already available.
+    /// </param>
+    /// <param name="stop">Stops the run after the current transaction, without an exception.</param>
+    /// <exception cref="GoQueueException">
+    /// InvalidProducerEpoch if another consumer uses the same transactional id. For other errors, see <see cref="ReadAsync"/>.
+    /// </exception>
     public async Task RunTransactionsAsync(
         string transactionalId, Func<IReadOnlyList<GroupMessage>, GoQueueTransaction, CancellationToken, Task> handler, int maxMessages = 100, CancellationToken stop = default)
     {
@@ -112,22 +127,22 @@ public sealed class GoQueueGroupConsumer : IAsyncDisposable
         }
     }
 
-    /// <summary>In an exclusive group: the message and everything before it in its partition is done.</summary>
-    /// <param name="upTo">A message that this consumer handed out.</param>
-    /// <param name="cancellationToken">Stops waiting; it may still take effect.</param>
-    /// <exception cref="GoQueueException">It does not hold: FencedMember when the partition went to another member.</exception>
-    /// <exception cref="InvalidOperationException">The group is shared: there each message is settled by itself.</exception>
+    /// <summary>In an exclusive group, marks a message and all earlier messages of its partition as processed.</summary>
+    /// <param name="upTo">A message that this consumer returned.</param>
+    /// <param name="cancellationToken">Cancels the wait. The commit may still take effect.</param>
+    /// <exception cref="GoQueueException">The commit failed, for example with FencedMember if the partition was reassigned.</exception>
+    /// <exception cref="InvalidOperationException">The group is shared, so each message must be settled individually.</exception>
     public Task CommitAsync(GroupMessage upTo, CancellationToken cancellationToken = default) => membership is not null
         ? membership.CommitAsync([(upTo.Lease.Partition, upTo.Offset + 1)], cancellationToken)
         : throw new InvalidOperationException("in a shared group messages are settled one by one: acknowledge them");
 
-    /// <summary>Completes when everything that was settled before is answered or given up.</summary>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Completes when every earlier settlement has been confirmed by the broker or has finally failed.</summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task FlushAsync(CancellationToken cancellationToken = default) => context.FlushAsync().WaitAsync(cancellationToken);
 
     /// <summary>
-    /// Ends an enumeration under way, gives back every message that is not settled, waits for the last answers, up to <see cref="GroupConsumerOptions.StopTimeout"/>, and leaves the
-    /// group. Stop a run by its token before, so that its handlers can finish.
+    /// Ends any active enumeration, releases all unsettled messages, waits up to <see cref="GroupConsumerOptions.StopTimeout"/> for
+    /// outstanding responses, and leaves the group. Stop a run with its token first, so that its handlers can finish.
     /// </summary>
     public async ValueTask DisposeAsync()
     {

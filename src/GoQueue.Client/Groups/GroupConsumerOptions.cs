@@ -1,128 +1,147 @@
 namespace GoQueue.Client;
 
-/// <summary>How a group divides its work.</summary>
+/// <summary>How a group divides messages among its consumers.</summary>
 public enum ConsumerGroupType
 {
-    /// <summary>Everybody takes messages from every partition, each message goes to one of them. The default.</summary>
+    /// <summary>
+    /// Every consumer receives messages from every partition, and each message goes to one consumer. This is the default.
+    /// </summary>
     Shared,
 
-    /// <summary>Each partition belongs to one member, which reads it in order.</summary>
+    /// <summary>Each partition is assigned to one member, which reads it in order.</summary>
     Exclusive,
 }
 
-/// <summary>How an exclusive group spreads partitions over its members.</summary>
+/// <summary>The strategy by which an exclusive group assigns partitions to its members.</summary>
 public enum PartitionAssignor
 {
-    /// <summary>Evenly, with as few moves as possible. The default.</summary>
+    /// <summary>Balances partitions with as few moves as possible. This is the default.</summary>
     Sticky,
 
-    /// <summary>The same numbers of different topics together.</summary>
+    /// <summary>Assigns the same partition numbers of different topics to the same member.</summary>
     Range,
 
-    /// <summary>One after the other, over all topics.</summary>
+    /// <summary>Assigns the partitions of all topics to the members in turn.</summary>
     RoundRobin,
 
-    /// <summary>Everything to one member; the others stand by, and one of them takes over when it is gone.</summary>
+    /// <summary>Assigns all partitions to one member. A standby member takes over if that member leaves or fails.</summary>
     Single,
 }
 
-/// <summary>What <see cref="GoQueueGroupConsumer.RunAsync"/> keeps in order.</summary>
+/// <summary>The ordering guarantee of <see cref="GoQueueGroupConsumer.RunAsync"/>.</summary>
 public enum HandlingOrder
 {
-    /// <summary>Nothing: messages are handled as they come, and one that fails does not stop others.</summary>
+    /// <summary>No ordering. Messages are handled as they arrive, and a failed message does not block others.</summary>
     None,
 
     /// <summary>
-    /// Messages with the same key are handled one after the other, here. One that fails is tried again here, and those behind it wait. For order over all consumers of a shared
-    /// group, see <see cref="GroupConsumerOptions.KeepKeyOrder"/>.
+    /// This consumer handles messages with the same key sequentially. It retries a failed message locally while later messages of that key
+    /// wait. For ordering across all consumers of a shared group, see <see cref="GroupConsumerOptions.KeepKeyOrder"/>.
     /// </summary>
     PerKey,
 }
 
-/// <summary>What a group consumer reads and how. Checked by <see cref="GoQueueClient.CreateGroupConsumer"/>.</summary>
+/// <summary>Options for a group consumer. Validated by <see cref="GoQueueClient.CreateGroupConsumer"/>.</summary>
 public sealed record GroupConsumerOptions
 {
-    /// <summary>The group: consumers with the same name share the messages. 1 to 249 characters of <c>A-Z a-z 0-9 . _ -</c>.</summary>
+    /// <summary>
+    /// The group name. Consumers with the same group name share the messages. 1 to 249 characters from <c>A-Z a-z 0-9 . _ -</c>.
+    /// </summary>
     public required string Group { get; init; }
 
     /// <summary>
-    /// The topics to read. A <c>*</c> stands for any characters: <c>orders-*</c> means all topics that begin so, those that are created later too, without dead letters unless it ends with
-    /// <c>.dlq</c>.
+    /// The topics to read. <c>*</c> matches any characters: <c>orders-*</c> matches all topics with that prefix, including topics created
+    /// later. A pattern matches dead-letter topics only if it ends with <c>.dlq</c>.
     /// </summary>
     public required IReadOnlyList<string> Topics { get; init; }
 
-    /// <summary>How the group divides its work; the same for all of its consumers. Default shared.</summary>
+    /// <summary>The group type, which must be the same for all consumers of the group. Default shared.</summary>
     public ConsumerGroupType Type { get; init; } = ConsumerGroupType.Shared;
 
     /// <summary>
-    /// The group keeps the order of each key, over all of its consumers: while messages of a key are worked on, later ones of that key wait, also for one that failed and comes again.
-    /// Messages without a key, and other keys, do not wait. Settled when the group is made: a consumer that asks for it gets GroupTypeMismatch from a group that does not. Default false:
-    /// as the group has it.
+    /// Whether the group preserves the order of each key across all its consumers. While messages of a key are in flight or await
+    /// redelivery, later messages of that key wait. Keyless messages and other keys do not wait. The setting is fixed when the group is
+    /// created: if it is true and the existing group is unordered, the consumer fails with GroupTypeMismatch. Default false: use the
+    /// group's setting.
     /// </summary>
     public bool KeepKeyOrder { get; init; }
 
-    /// <summary>Where a new group begins: <see cref="StartPosition.Earliest"/>, the default, or <see cref="StartPosition.Latest"/>.</summary>
+    /// <summary>
+    /// The start position of a new group: <see cref="StartPosition.Earliest"/> (the default) or <see cref="StartPosition.Latest"/>.
+    /// </summary>
     public StartPosition Start { get; init; } = StartPosition.Earliest;
 
     /// <summary>
-    /// In a shared group, how long a message stays with this consumer after it was last heard of; then somebody else gets it. Null, the default: as the topic says, or 30 s where <see cref="Topics"/> has a pattern.
-    /// 1 s to 12 hours.
+    /// In a shared group, the lease duration (visibility timeout). If this consumer does not settle or renew a lease within this time, the
+    /// message is redelivered. 1 s to 12 hours. Default null: the topic's setting, or 30 s if <see cref="Topics"/> contains a pattern.
     /// </summary>
     public TimeSpan? Visibility { get; init; }
 
     /// <summary>
-    /// How long leases are renewed for messages that are not settled: whoever takes longer loses them to another consumer. Default 30 minutes; zero never renews.
+    /// How long the consumer keeps renewing the lease of an unsettled message. After that, the lease expires and the message is
+    /// redelivered. Default 30 minutes. Zero disables renewal.
     /// </summary>
     public TimeSpan RenewFor { get; init; } = TimeSpan.FromMinutes(30);
 
     /// <summary>
-    /// Messages taken ahead, at most. How many there are follows the speed of this consumer, so that a slow one leaves work to others. Default 10,000; 1 to 10,000.
+    /// The maximum number of prefetched messages. The actual number adapts to the consumer's speed, so that a slow consumer leaves messages
+    /// for others. Default 10,000; 1 to 10,000.
     /// </summary>
     public int PrefetchMessages { get; init; } = 10_000;
 
-    /// <summary>Bytes of keys and values taken ahead, about. Default 16 MiB; 64 KiB to 1 GiB.</summary>
+    /// <summary>The approximate maximum size of prefetched keys and values in bytes. Default 16 MiB; 64 KiB to 1 GiB.</summary>
     public int PrefetchBytes { get; init; } = 16 << 20;
 
-    /// <summary>Bytes that one compressed batch may inflate to. Default 64 MiB; 64 KiB to 1 GiB.</summary>
+    /// <summary>The maximum decompressed size of one batch in bytes. Default 64 MiB; 64 KiB to 1 GiB.</summary>
     public int MaxDecompressedBytes { get; init; } = 64 << 20;
 
-    /// <summary>Messages that <see cref="GoQueueGroupConsumer.RunAsync"/> handles at the same time. Default 1; 1 to 10,000.</summary>
+    /// <summary>
+    /// The number of messages that <see cref="GoQueueGroupConsumer.RunAsync"/> handles concurrently. Default 1; 1 to 10,000.
+    /// </summary>
     public int Concurrency { get; init; } = 1;
 
-    /// <summary>What <see cref="GoQueueGroupConsumer.RunAsync"/> keeps in order. Default nothing.</summary>
+    /// <summary>The ordering guarantee of <see cref="GoQueueGroupConsumer.RunAsync"/>. Default none.</summary>
     public HandlingOrder Order { get; init; } = HandlingOrder.None;
 
-    /// <summary>Told when a handler threw, before its message is returned; for logs. Be quick; it may run on several threads.</summary>
+    /// <summary>
+    /// Invoked when a handler throws, before its message is nacked. Use it for logging. It must return quickly and may run concurrently.
+    /// </summary>
     public Action<GroupMessage, Exception>? OnHandlerFailed { get; init; }
 
     /// <summary>
-    /// Told when an acknowledgement, return or longer lease did not hold, so that the message comes again, here or elsewhere. Be quick; it may run on several threads.
+    /// Invoked when an acknowledgement, nack or lease extension fails, which means that the message will be redelivered to this or another
+    /// consumer. It must return quickly and may run concurrently.
     /// </summary>
     public Action<SettleFailure>? OnSettleFailed { get; init; }
 
-    /// <summary>How long stopping waits for running handlers and for the last answers. Default 30 s; above zero, at most a day.</summary>
+    /// <summary>How long stopping waits for running handlers and outstanding responses. Default 30 s; above zero, at most a day.</summary>
     public TimeSpan StopTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>In an exclusive group: without a sign of life for so long, the partitions go to other members. Default 30 s; 1 s to 30 minutes.</summary>
+    /// <summary>
+    /// In an exclusive group, the time without a heartbeat after which this member's partitions are reassigned. Default 30 s; 1 s to 30
+    /// minutes.
+    /// </summary>
     public TimeSpan SessionTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// In an exclusive group: a name of this member that outlives the process. Who returns with it within <see cref="SessionTimeout"/> gets its partitions back, and nobody else
-    /// has to move. Null, the default: none.
+    /// In an exclusive group, a static member id that is stable across restarts. A consumer that rejoins with the same id within
+    /// <see cref="SessionTimeout"/> gets its partitions back without a rebalance. Default null.
     /// </summary>
     public string? InstanceId { get; init; }
 
-    /// <summary>How a new exclusive group spreads partitions. Default sticky.</summary>
+    /// <summary>The partition assignment strategy of a new exclusive group. Default sticky.</summary>
     public PartitionAssignor Assignor { get; init; } = PartitionAssignor.Sticky;
 
     /// <summary>
-    /// In an exclusive group: told of partitions that come and go; reading of those waits until it returns. An exception ends the enumeration.
+    /// In an exclusive group, invoked when partitions are assigned, revoked or lost. Reading of those partitions waits until it returns. An
+    /// exception ends the enumeration.
     /// </summary>
     public Func<Rebalance, ValueTask>? OnRebalance { get; init; }
 
     /// <summary>
-    /// In an exclusive group: whoever asks for the next message has done those before, and that is committed every <see cref="AutoCommitInterval"/>. Default false:
-    /// messages are acknowledged, or committed by <see cref="GoQueueGroupConsumer.CommitAsync"/>.
+    /// In an exclusive group, whether requesting the next message marks all earlier messages as processed. The consumer commits that offset
+    /// every <see cref="AutoCommitInterval"/>. Default false: the application acknowledges messages or calls
+    /// <see cref="GoQueueGroupConsumer.CommitAsync"/>.
     /// </summary>
     public bool AutoCommit { get; init; }
 

@@ -4,8 +4,9 @@ using GoQueue.Core;
 namespace GoQueue.Client;
 
 /// <summary>
-/// A message that a group consumer got. It is leased: nobody else in the group gets it until it is settled or given up. Settle it once, from any thread; the first
-/// call counts, later ones do nothing. All of them only note what is to be told: it is sent at once when nothing is on its way, else with the next request.
+/// A message leased to a group consumer. No other consumer of the group receives it until it is settled or the lease ends. Settle it once,
+/// from any thread; only the first call has an effect. The settle methods only queue the settlement. The consumer sends it immediately if
+/// no request is in flight, and otherwise with the next request.
 /// </summary>
 public sealed class GroupMessage : ConsumedMessage
 {
@@ -15,10 +16,10 @@ public sealed class GroupMessage : ConsumedMessage
         Lease = lease;
     }
 
-    /// <summary>1 when the group gets it for the first time; raised by each delivery that failed.</summary>
+    /// <summary>The delivery attempt: 1 for the first delivery to the group, incremented by each failed delivery.</summary>
     public int Attempt => Lease.Attempt;
 
-    /// <summary>Whether it was acknowledged, returned or rejected here, or its partition was taken away.</summary>
+    /// <summary>Whether this consumer has acknowledged, nacked, released or rejected the message, or has lost its partition.</summary>
     public bool IsSettled => !Lease.IsOpen(Offset);
 
     internal LeaseRun Lease { get; }
@@ -32,14 +33,20 @@ public sealed class GroupMessage : ConsumedMessage
     /// <summary>The next message of the same key that waits for this one.</summary>
     internal GroupMessage? Follower { get; set; }
 
-    /// <summary>Done: the group does not get it again. Failures come to <see cref="GroupConsumerOptions.OnSettleFailed"/>.</summary>
+    /// <summary>
+    /// Acknowledges the message, so that it is not redelivered to the group. Failures are reported to
+    /// <see cref="GroupConsumerOptions.OnSettleFailed"/>.
+    /// </summary>
     public void Ack() => Lease.Settle(Offset, SettleOrder.Ack);
 
     /// <summary>
-    /// The same, and waits for the answer: from then on no member of the group gets the message again. After a broken connection to a broker that has forgotten the lease, it
-    /// counts as done, too, and may come again.
+    /// Acknowledges the message and waits for confirmation, after which the message is not redelivered to the group. There is one
+    /// exception: if the connection fails and the broker no longer knows the lease, the call succeeds but the message may be redelivered.
     /// </summary>
-    /// <exception cref="GoQueueException">It does not hold, and the message comes again: LeaseExpired, UnknownReceipt, FencedMember, or what else is not worth a retry.</exception>
+    /// <exception cref="GoQueueException">
+    /// The acknowledgement failed, and the message will be redelivered: LeaseExpired, UnknownReceipt, FencedMember, or another
+    /// non-retriable error.
+    /// </exception>
     public async Task AckAsync()
     {
         SettleBatch batch = Lease.Settle(Offset, SettleOrder.Ack)
@@ -50,9 +57,12 @@ public sealed class GroupMessage : ConsumedMessage
         }
     }
 
-    /// <summary>It failed: the group gets it again after a pause, up to the attempts that the topic allows; then it goes to the dead letters.</summary>
-    /// <param name="delay">Until the next delivery, at most 12 hours; null for the topic's own backoff.</param>
-    /// <param name="reason">Kept with the dead letter; at most 1000 characters of it.</param>
+    /// <summary>
+    /// Reports that processing failed. The message is redelivered after a backoff, and dead-lettered when it reaches the topic's maximum
+    /// number of attempts.
+    /// </summary>
+    /// <param name="delay">The redelivery delay, at most 12 hours, or null for the topic's retry backoff.</param>
+    /// <param name="reason">Stored with the dead-lettered message, truncated to 1000 characters.</param>
     public void Nack(TimeSpan? delay = null, string? reason = null)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(delay ?? TimeSpan.Zero, TimeSpan.FromHours(12));
@@ -60,18 +70,22 @@ public sealed class GroupMessage : ConsumedMessage
         Return(SettleOrder.Nack(delay, reason));
     }
 
-    /// <summary>The same, for a time that somebody named, such as the <c>Retry-After</c> of a web service.</summary>
-    /// <param name="deliverAt">By the broker's clock; at most 12 hours ahead. One that has passed delivers at once.</param>
-    /// <param name="reason">Kept with the dead letter; at most 1000 characters of it.</param>
+    /// <summary>
+    /// Reports that processing failed and requests redelivery at a given time, such as the <c>Retry-After</c> time of a web service.
+    /// </summary>
+    /// <param name="deliverAt">
+    /// The redelivery time by the broker's clock, at most 12 hours ahead. A time in the past redelivers immediately.
+    /// </param>
+    /// <param name="reason">Stored with the dead-lettered message, truncated to 1000 characters.</param>
     public void Nack(DateTimeOffset deliverAt, string? reason = null) => Return(SettleOrder.Nack(deliverAt, reason));
 
-    /// <summary>It will never work: it goes to the dead letters now.</summary>
-    /// <param name="reason">Kept with the dead letter; at most 1000 characters of it.</param>
+    /// <summary>Reports a permanent failure. The message is dead-lettered immediately.</summary>
+    /// <param name="reason">Stored with the dead-lettered message, truncated to 1000 characters.</param>
     public void Reject(string? reason = null) => Lease.Settle(Offset, SettleOrder.Reject(reason));
 
     /// <summary>
-    /// Keeps it for this long from now on, at most 12 hours, instead of having the lease renewed (<see cref="GroupConsumerOptions.RenewFor"/>). Zero gives it back at once, which does
-    /// not count as a failure.
+    /// Sets the lease to expire after the given time from now, at most 12 hours, and stops automatic renewal
+    /// (<see cref="GroupConsumerOptions.RenewFor"/>). Zero releases the message immediately, which does not count as a failed attempt.
     /// </summary>
     public void Extend(TimeSpan visibility)
     {

@@ -1,19 +1,25 @@
 namespace GoQueue.Client;
 
-/// <summary>What happened to partitions of a member of an exclusive group.</summary>
+/// <summary>The kind of change to the assignment of a member of an exclusive group.</summary>
 public enum RebalanceKind
 {
-    /// <summary>They are read here from now on.</summary>
+    /// <summary>The partitions were assigned to this consumer.</summary>
     Assigned,
 
-    /// <summary>They go to another member. What was handed out of them is settled; what the handler of this keeps for them can still be stored.</summary>
+    /// <summary>
+    /// The partitions are moving to another member. Their delivered messages have been settled, and the callback can still save any state
+    /// that it keeps for them.
+    /// </summary>
     Revoked,
 
-    /// <summary>They went to another member before this one could finish: it was not heard of in time. Messages in work are handled by somebody else, too.</summary>
+    /// <summary>
+    /// The partitions were reassigned before this consumer could finish, because its session timed out. Another member also processes the
+    /// messages that were in flight.
+    /// </summary>
     Lost,
 }
 
-/// <summary>Partitions that came to a member of an exclusive group, or left it.</summary>
-/// <param name="Kind">What happened.</param>
-/// <param name="Partitions">Only those that moved.</param>
+/// <summary>A change to the assignment of a member of an exclusive group.</summary>
+/// <param name="Kind">The kind of change.</param>
+/// <param name="Partitions">Only the partitions that changed.</param>
 public sealed record Rebalance(RebalanceKind Kind, IReadOnlyList<PartitionName> Partitions);

@@ -4,8 +4,9 @@ using GoQueue.Contracts.V1;
 namespace GoQueue.Client;
 
 /// <summary>
-/// Looks for single messages, for people and scripts. Nothing is taken, leased or counted as a delivery. Requests and answers are the messages of the protocol (proto/goqueue/v1/goqueue.proto). Safe to use from
-/// any thread. Failures are <see cref="GoQueueException"/>; a cancelled token throws <see cref="OperationCanceledException"/>.
+/// Searches for individual messages, for interactive use and scripts. A search does not consume or lease messages, and does not count as a
+/// delivery. Requests and responses are the protocol messages in proto/goqueue/v1/goqueue.proto. This class is thread-safe. Failures throw
+/// <see cref="GoQueueException"/>. A cancelled token throws <see cref="OperationCanceledException"/>.
 /// </summary>
 public sealed class GoQueueMessages
 {
@@ -14,19 +15,23 @@ public sealed class GoQueueMessages
     internal GoQueueMessages(ClusterCaller caller) => this.caller = caller;
 
     /// <summary>
-    /// Messages of all partitions of a topic in order of time, those that fit, with the beginnings of their values. An answer ends when its time is over or it is full: the same request with its cursor goes on
-    /// there, until that is empty. Codes: UnknownTopic, UnknownPartition, InvalidArgument.
+    /// Returns matching messages from all partitions of a topic in timestamp order, with their values truncated. A call returns when its
+    /// time budget is used up or the response is full. To continue, repeat the request with the returned cursor until the cursor is empty.
+    /// Error codes: UnknownTopic, UnknownPartition, InvalidArgument.
     /// </summary>
-    /// <param name="request">The topic, and what to look for.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <param name="request">The topic and the filters.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<SearchMessagesResponse> SearchAsync(SearchMessagesRequest request, CancellationToken cancellationToken = default) =>
         caller.CallAsync("SearchMessages", request, SearchMessagesResponse.Parser, isRepeatable: true, cancellationToken);
 
-    /// <summary>One message with all of its value; null when none can be read there: it was removed, has expired, or never was one. Codes: UnknownTopic, UnknownPartition, OffsetOutOfRange.</summary>
-    /// <param name="topic">Name of the topic.</param>
-    /// <param name="partition">Number of the partition.</param>
-    /// <param name="offset">Its place.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>
+    /// Returns one message with its whole value. Returns null if the message was removed or has expired, or if the offset never held a
+    /// message. Error codes: UnknownTopic, UnknownPartition, OffsetOutOfRange.
+    /// </summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="partition">The partition number.</param>
+    /// <param name="offset">The message's offset.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<Message?> GetAsync(string topic, int partition, long offset, CancellationToken cancellationToken = default)
     {
         FetchRequest request = new() { Topic = topic, Partition = partition, Offset = offset, MaxMessages = 1 };

@@ -3,49 +3,52 @@ using GoQueue.Core.Records;
 namespace GoQueue.Client;
 
 /// <summary>
-/// Told of every batch that is settled, delivered or failed, whichever way its messages were sent. Runs on the loop that sends: be quick, never
-/// block, and copy what is needed later. Batches of one partition come in order on one thread at a time; batches of different partitions may come
-/// at the same time when there is more than one connection. An exception is ignored.
+/// Invoked for every batch that is delivered or fails, regardless of which method sent its messages. The callback runs on the send loop, so
+/// it must return quickly, never block, and copy any data that it needs later. Batches of one partition are reported in order, one at a
+/// time. With more than one connection, batches of different partitions may be reported concurrently. Exceptions are ignored.
 /// </summary>
-/// <param name="delivery">Valid during the call only.</param>
+/// <param name="delivery">The result, valid only during the call.</param>
 public delegate void DeliveryCallback(in BatchDelivery delivery);
 
-/// <summary>What became of a batch. Its messages stand in the order in which they were accepted.</summary>
+/// <summary>The delivery result of a batch. Its messages are in the order in which the producer accepted them.</summary>
 public readonly ref struct BatchDelivery
 {
-    /// <summary>Its topic.</summary>
+    /// <summary>The message's topic.</summary>
     public string Topic { get; internal init; }
 
-    /// <summary>Its partition.</summary>
+    /// <summary>The message's partition.</summary>
     public int Partition { get; internal init; }
 
-    /// <summary>Its lane.</summary>
+    /// <summary>The message priority.</summary>
     public PriorityLane Priority { get; internal init; }
 
     /// <summary>Number of messages.</summary>
     public int Count { get; internal init; }
 
-    /// <summary>Bytes of the batch as sent; 0 when it failed before.</summary>
+    /// <summary>The size of the batch as sent, in bytes. 0 if it failed before it was sent.</summary>
     public int Bytes { get; internal init; }
 
-    /// <summary>Message <c>i</c> has the offset <c>BaseOffset + i</c> unless it is one of the <see cref="Duplicates"/>; -1 when not known, see <see cref="DeliveryReport.Offset"/>.</summary>
+    /// <summary>
+    /// The offset of the first message. Message <c>i</c> has the offset <c>BaseOffset + i</c> unless it is one of the
+    /// <see cref="Duplicates"/>. -1 if unknown; see <see cref="DeliveryReport.Offset"/>.
+    /// </summary>
     public long BaseOffset { get; internal init; }
 
     /// <summary>Largest timestamp of the batch as stored.</summary>
     public DateTimeOffset Timestamp { get; internal init; }
 
-    /// <summary>Replicas that hold it now; 0 when not known.</summary>
+    /// <summary>The number of replicas that hold the batch, or 0 if unknown.</summary>
     public int Replicas { get; internal init; }
 
-    /// <summary>Whether each of those has it on its device.</summary>
+    /// <summary>Whether each of those replicas has fsynced the batch.</summary>
     public bool Flushed { get; internal init; }
 
-    /// <summary>The tags given to <see cref="GoQueueProducer.TryEnqueue"/>, one per message; 0 for messages without.</summary>
+    /// <summary>The tags passed to <see cref="GoQueueProducer.TryEnqueue"/>, one per message. 0 for a message without a tag.</summary>
     public ReadOnlySpan<long> Tags { get; internal init; }
 
-    /// <summary>Messages whose ids had come before, by rising index.</summary>
+    /// <summary>The messages with duplicate ids, in ascending index order.</summary>
     public ReadOnlySpan<DuplicateMessage> Duplicates { get; internal init; }
 
-    /// <summary>Why it failed; null when it was delivered.</summary>
+    /// <summary>The error, or null if the batch was delivered.</summary>
     public GoQueueException? Error { get; internal init; }
 }

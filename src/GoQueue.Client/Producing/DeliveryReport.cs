@@ -1,14 +1,20 @@
 namespace GoQueue.Client;
 
-/// <summary>Where and how well a message is stored.</summary>
-/// <param name="Topic">Its topic.</param>
-/// <param name="Partition">Its partition.</param>
-/// <param name="Offset">Its offset; -1 when it is not known: with acks none, or when a repeated batch was recognised too late to tell.</param>
-/// <param name="Timestamp">Largest timestamp of its batch as stored.</param>
-/// <param name="Replicas">Replicas that hold it now; 0 when not known.</param>
-/// <param name="Flushed">Whether each of those has it on its device.</param>
+/// <summary>The location and durability of a published message.</summary>
+/// <param name="Topic">The message's topic.</param>
+/// <param name="Partition">The message's partition.</param>
+/// <param name="Offset">
+/// The message's offset, or -1 if unknown. It is unknown with acks=none, and when the broker detects a retried batch but no longer
+/// remembers its offset.
+/// </param>
+/// <param name="Timestamp">The largest timestamp of the message's batch as stored.</param>
+/// <param name="Replicas">The number of replicas that hold the message, or 0 if unknown.</param>
+/// <param name="Flushed">Whether each of those replicas has fsynced the message.</param>
 public readonly record struct DeliveryReport(string Topic, int Partition, long Offset, DateTimeOffset Timestamp, int Replicas, bool Flushed)
 {
-    /// <summary>A message with this <see cref="ProducerMessage.MessageId"/> was there already; offset and timestamp are those of the first one.</summary>
+    /// <summary>
+    /// Whether a message with the same <see cref="ProducerMessage.MessageId"/> was already stored. The offset and timestamp are then those
+    /// of the original.
+    /// </summary>
     public bool IsDuplicate { get; init; }
 }

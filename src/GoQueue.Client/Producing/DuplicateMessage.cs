@@ -1,7 +1,7 @@
 namespace GoQueue.Client;
 
-/// <summary>A message that was not stored again, because one with its <see cref="ProducerMessage.MessageId"/> was there.</summary>
-/// <param name="Index">Its place in the batch.</param>
-/// <param name="Offset">Of the first message with that id.</param>
-/// <param name="Timestamp">Largest timestamp of the batch in which that is stored.</param>
+/// <summary>A message that was not stored because a message with the same <see cref="ProducerMessage.MessageId"/> already exists.</summary>
+/// <param name="Index">The index of the message in the batch.</param>
+/// <param name="Offset">The offset of the original message.</param>
+/// <param name="Timestamp">The largest timestamp of the batch that contains the original.</param>
 public readonly record struct DuplicateMessage(int Index, long Offset, DateTimeOffset Timestamp);

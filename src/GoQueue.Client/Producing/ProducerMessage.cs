@@ -4,47 +4,55 @@ using GoQueue.Core.Records;
 namespace GoQueue.Client;
 
 /// <summary>
-/// A message to be sent. Key, value and headers are copied when the producer accepts the message; until then they must not change.
+/// A message to publish. The producer copies the key, value and headers when it accepts the message; do not modify them before then.
 /// </summary>
-/// <param name="Key">Decides the partition, and is what compaction goes by. Null for none, which differs from an empty one.</param>
-/// <param name="Value">The content. Null removes the key from a compacted topic.</param>
+/// <param name="Key">
+/// The key, which determines the partition and is used for compaction. Null means no key, which differs from an empty key.
+/// </param>
+/// <param name="Value">The payload. Null is a tombstone, which removes the key from a compacted topic.</param>
 public readonly record struct ProducerMessage(ReadOnlyMemory<byte>? Key, ReadOnlyMemory<byte>? Value)
 {
-    /// <summary>Headers in the order to be kept; keys may repeat. <c>goqueue-ttl-ms</c> with decimal milliseconds limits the message's life.</summary>
+    /// <summary>
+    /// The headers, whose order is preserved. Header keys may repeat. <c>goqueue-ttl-ms</c> sets the message's TTL in decimal milliseconds.
+    /// </summary>
     public ReadOnlyMemory<RecordHeader> Headers { get; init; }
 
-    /// <summary>Lane for queue-mode delivery; readers by offset see plain log order. Default normal.</summary>
+    /// <summary>The priority for queue delivery. Consumers that read by offset always see log order. Default normal.</summary>
     public PriorityLane Priority { get; init; }
 
     /// <summary>
-    /// Whose message it is: queues share deliveries of one priority out between these keys, so that one customer with many messages does not hold back the others. Readers see it as the header
-    /// <c>goqueue-fairness-key</c>. Null for none.
+    /// An optional key that identifies the message's owner. Queues divide the deliveries of each priority fairly among these keys, so that
+    /// one customer with many messages does not delay the others. Consumers see it as the header <c>goqueue-fairness-key</c>.
     /// </summary>
     public string? FairnessKey { get; init; }
 
-    /// <summary>The partition to use; null lets the key decide, or the id, and without both one partition after the other is filled batch by batch.</summary>
+    /// <summary>
+    /// The target partition. If null, the key determines the partition, or else the message id. Messages with neither go to each partition
+    /// in turn, one batch at a time.
+    /// </summary>
     public int? Partition { get; init; }
 
     /// <summary>
-    /// The message's own id, of 1 to 255 bytes in UTF-8: a message of the same id within the topic's deduplication window (<see cref="TopicConfiguration.DeduplicationWindow"/>) is not stored again, whoever
-    /// sends it, and reported with the offset of the first one. Also chooses the partition of a message without a key. Readers see it as the header <c>goqueue-message-id</c>. Null for none.
+    /// An optional id for deduplication, 1 to 255 bytes in UTF-8. If any producer has sent the same id within the topic's deduplication
+    /// window (<see cref="TopicConfiguration.DeduplicationWindow"/>), the message is not stored again and is reported with the offset of
+    /// the original. The id also determines the partition of a keyless message. Consumers see it as the header <c>goqueue-message-id</c>.
     /// </summary>
     public string? MessageId { get; init; }
 
-    /// <summary>Create time, 1970 or later; null for now.</summary>
+    /// <summary>The create time, in 1970 or later. Null means now.</summary>
     public DateTimeOffset? Timestamp { get; init; }
 
-    /// <summary>A message with the UTF-8 form of these texts.</summary>
-    /// <param name="key">Null for none.</param>
-    /// <param name="value">Null for none.</param>
+    /// <summary>Creates a message from strings, encoded as UTF-8.</summary>
+    /// <param name="key">The key, or null for none.</param>
+    /// <param name="value">The value, or null for none.</param>
     public static ProducerMessage OfText(string? key, string? value) =>
         OfBytes(key is null ? null : Encoding.UTF8.GetBytes(key), value is null ? null : Encoding.UTF8.GetBytes(value));
 
     /// <summary>
-    /// A message with these bytes, where a null array means none. (An array that is null and converted to memory would become empty instead.)
+    /// Creates a message from byte arrays, preserving null. An implicit conversion to memory would turn a null array into an empty one.
     /// </summary>
-    /// <param name="key">Null for none.</param>
-    /// <param name="value">Null for none.</param>
+    /// <param name="key">The key, or null for none.</param>
+    /// <param name="value">The value, or null for none.</param>
     public static ProducerMessage OfBytes(byte[]? key, byte[]? value) =>
         new(key is null ? default(ReadOnlyMemory<byte>?) : key.AsMemory(), value is null ? default(ReadOnlyMemory<byte>?) : value.AsMemory());
 

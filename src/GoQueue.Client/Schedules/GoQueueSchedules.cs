@@ -6,8 +6,8 @@ using Google.Protobuf;
 namespace GoQueue.Client;
 
 /// <summary>
-/// Recurring schedules: each publishes its message at every time of its rule, once each, also when brokers fail. Every method makes one call within
-/// <see cref="GoQueueClientOptions.RequestTimeout"/>, at any node, and is safe to use from any thread. Failures are <see cref="GoQueueException"/>.
+/// Manages recurring schedules. Each occurrence publishes exactly one message, even if brokers fail. Each method makes one call to any node
+/// within <see cref="GoQueueClientOptions.RequestTimeout"/>. This class is thread-safe. Failures throw <see cref="GoQueueException"/>.
 /// </summary>
 public sealed class GoQueueSchedules
 {
@@ -20,12 +20,14 @@ public sealed class GoQueueSchedules
         this.caller = caller;
     }
 
-    /// <summary>Makes a schedule. Doing it again with the same rule and message changes nothing, so it may stand where a program starts.</summary>
-    /// <param name="topic">Name of the topic.</param>
-    /// <param name="name">1 to 249 of A-Z a-z 0-9 . _ -, its own in the topic.</param>
-    /// <param name="rule">When it publishes.</param>
-    /// <param name="message">What it publishes each time.</param>
-    /// <param name="cancellationToken">Stops waiting; the schedule may be made all the same.</param>
+    /// <summary>
+    /// Creates a schedule. The call is idempotent for the same rule and message, so an application can make it at startup.
+    /// </summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="name">A name that is unique in the topic: 1 to 249 characters from <c>A-Z a-z 0-9 . _ -</c>.</param>
+    /// <param name="rule">The interval or cron expression.</param>
+    /// <param name="message">The message to publish at each occurrence.</param>
+    /// <param name="cancellationToken">Cancels the wait. The schedule may still be created.</param>
     public async Task<ScheduleDescription> CreateAsync(string topic, string name, ScheduleRule rule, ProducerMessage message, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(rule);
@@ -38,41 +40,43 @@ public sealed class GoQueueSchedules
         return ScheduleDescription.Of((await CallAsync("Create", request, SchedulesCreateResponse.Parser, cancellationToken).ConfigureAwait(false)).Schedule);
     }
 
-    /// <summary>The schedules of a topic by name, without their messages.</summary>
-    /// <param name="topic">Name of the topic.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Lists the schedules of a topic, ordered by name, without their messages.</summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<ScheduleDescription>> ListAsync(string topic, CancellationToken cancellationToken = default) =>
         [.. (await CallAsync("List", new SchedulesListRequest { Topic = topic }, SchedulesListResponse.Parser, cancellationToken).ConfigureAwait(false)).Schedules.Select(ScheduleDescription.Of)];
 
-    /// <summary>One schedule with its message.</summary>
-    /// <param name="topic">Name of the topic.</param>
-    /// <param name="name">Name of the schedule.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Returns a schedule with its message.</summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="name">The schedule name.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<ScheduleDescription> GetAsync(string topic, string name, CancellationToken cancellationToken = default) =>
         ScheduleDescription.Of((await GetAsync(topic, name, 0, cancellationToken).ConfigureAwait(false)).Schedule);
 
-    /// <summary>The next times of a schedule.</summary>
-    /// <param name="topic">Name of the topic.</param>
-    /// <param name="name">Name of the schedule.</param>
-    /// <param name="count">How many, up to 1000.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Returns the next run times of a schedule.</summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="name">The schedule name.</param>
+    /// <param name="count">The number of run times, at most 1000.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<DateTimeOffset>> NextAsync(string topic, string name, int count = 10, CancellationToken cancellationToken = default) =>
         Times((await GetAsync(topic, name, count, cancellationToken).ConfigureAwait(false)).RunsMs);
 
-    /// <summary>The times that a schedule with this rule would have, to try it before there is one.</summary>
-    /// <param name="rule">When it would publish.</param>
-    /// <param name="count">How many, up to 1000.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Returns the run times of an interval or cron expression without creating a schedule.</summary>
+    /// <param name="rule">The interval or cron expression.</param>
+    /// <param name="count">The number of run times, at most 1000.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<DateTimeOffset>> PreviewAsync(ScheduleRule rule, int count = 10, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(rule);
         return Times((await CallAsync("Preview", new SchedulesPreviewRequest { Rule = rule.ToWire(), MaxRuns = count }, SchedulesPreviewResponse.Parser, cancellationToken).ConfigureAwait(false)).RunsMs);
     }
 
-    /// <summary>Ends a schedule: it publishes nothing any more. False when the topic has none of this name.</summary>
-    /// <param name="topic">Name of the topic.</param>
-    /// <param name="name">Name of the schedule.</param>
-    /// <param name="cancellationToken">Stops waiting; the schedule may be gone all the same.</param>
+    /// <summary>
+    /// Deletes a schedule, which then publishes no more messages. Returns false if the topic has no schedule with this name.
+    /// </summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="name">The schedule name.</param>
+    /// <param name="cancellationToken">Cancels the wait. The schedule may still be deleted.</param>
     public async Task<bool> DeleteAsync(string topic, string name, CancellationToken cancellationToken = default)
     {
         try
@@ -86,9 +90,12 @@ public sealed class GoQueueSchedules
         }
     }
 
-    /// <summary>The same, shown before it is done or done as it was shown. Codes: UnknownSchedule, PreconditionFailed.</summary>
-    /// <param name="request">The topic and the name, and a dry run or the plan of one.</param>
-    /// <param name="cancellationToken">Stops waiting; the schedule may be gone all the same.</param>
+    /// <summary>
+    /// Deletes a schedule. A dry run returns a plan and changes nothing. A request with a plan id applies exactly that plan. Error codes:
+    /// UnknownSchedule, PreconditionFailed.
+    /// </summary>
+    /// <param name="request">The topic and the schedule name, with an optional dry-run flag or plan id.</param>
+    /// <param name="cancellationToken">Cancels the wait. The schedule may still be deleted.</param>
     public Task<SchedulesDeleteResponse> DeleteAsync(SchedulesDeleteRequest request, CancellationToken cancellationToken = default) =>
         CallAsync("Delete", request, SchedulesDeleteResponse.Parser, cancellationToken);
 

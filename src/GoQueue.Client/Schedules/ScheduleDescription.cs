@@ -1,15 +1,15 @@
 namespace GoQueue.Client;
 
 /// <summary>A recurring schedule.</summary>
-/// <param name="Topic">Where it publishes.</param>
-/// <param name="Name">Its own in the topic.</param>
-/// <param name="Partition">Where its messages go.</param>
-/// <param name="Rule">When it publishes.</param>
+/// <param name="Topic">The topic that the schedule publishes to.</param>
+/// <param name="Name">The name, which is unique in the topic.</param>
+/// <param name="Partition">The partition that receives the messages.</param>
+/// <param name="Rule">The interval or cron expression.</param>
 /// <param name="NextRun">When the next message is due.</param>
-/// <param name="Message">What it publishes; null in lists.</param>
+/// <param name="Message">The message to publish. Null in lists.</param>
 public sealed record ScheduleDescription(string Topic, string Name, int Partition, ScheduleRule Rule, DateTimeOffset NextRun, ProducerMessage? Message)
 {
-    /// <summary>Who made it: a user, or an address where nobody is asked who they are. Null when that is not known.</summary>
+    /// <summary>The user who created the schedule, or the client address if authentication is off. Null if unknown.</summary>
     public string? Producer { get; init; }
 
     internal static ScheduleDescription Of(Contracts.V1.Schedule schedule) => new(

@@ -7,25 +7,30 @@ public sealed record ScheduleRule
     {
     }
 
-    /// <summary>Time from one message to the next; null with a cron expression.</summary>
+    /// <summary>The interval between messages. Null for a cron schedule.</summary>
     public TimeSpan? Every { get; private init; }
 
-    /// <summary>Minute, hour, day of month, month, day of week; with six fields seconds come first. Null with an interval.</summary>
+    /// <summary>
+    /// The cron expression: minute, hour, day of month, month, day of week. With six fields, the first is seconds. Null for an interval
+    /// schedule.
+    /// </summary>
     public string? Cron { get; private init; }
 
-    /// <summary>IANA name of the zone that the cron expression is read in; null with an interval.</summary>
+    /// <summary>The IANA time zone of the cron expression. Null for an interval schedule.</summary>
     public string? TimeZone { get; private init; }
 
-    /// <summary>No message before it; with an interval the first one comes then. Null: from now on.</summary>
+    /// <summary>
+    /// No message is published before this time. An interval schedule publishes its first message at this time. Null means now.
+    /// </summary>
     public DateTimeOffset? StartAt { get; init; }
 
-    /// <summary>A message every so often, 1 second to ten years.</summary>
-    /// <param name="every">Time from one message to the next.</param>
+    /// <summary>Creates a rule with a fixed interval.</summary>
+    /// <param name="every">The interval between messages, 1 second to ten years.</param>
     public static ScheduleRule OfInterval(TimeSpan every) => new() { Every = every };
 
-    /// <summary>A message at certain times of day, for example <c>0 9 * * MON-FRI</c> in <c>Europe/Berlin</c>.</summary>
+    /// <summary>Creates a rule from a cron expression, for example <c>0 9 * * MON-FRI</c> in <c>Europe/Berlin</c>.</summary>
     /// <param name="cron">Five fields, or six with seconds first.</param>
-    /// <param name="timeZone">IANA name.</param>
+    /// <param name="timeZone">The IANA time zone name.</param>
     public static ScheduleRule OfCron(string cron, string timeZone = "UTC") => new() { Cron = cron, TimeZone = timeZone };
 
     internal Contracts.V1.ScheduleRule ToWire() => new()

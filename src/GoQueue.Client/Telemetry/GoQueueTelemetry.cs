@@ -1,14 +1,15 @@
 namespace GoQueue.Client;
 
 /// <summary>
-/// Names by which OpenTelemetry finds the spans and metrics of this library: <c>AddSource(GoQueueTelemetry.SourceName)</c> and <c>AddMeter(GoQueueTelemetry.MeterName)</c>. They follow the conventions
-/// for messaging. Without a listener nothing is made, and messages are sent as they are.
+/// The names under which this library publishes OpenTelemetry spans and metrics: use <c>AddSource(GoQueueTelemetry.SourceName)</c> and
+/// <c>AddMeter(GoQueueTelemetry.MeterName)</c>. The spans and metrics follow the semantic conventions for messaging. Without a listener,
+/// the library creates no telemetry and sends messages unchanged.
 /// </summary>
 public static class GoQueueTelemetry
 {
-    /// <summary>Of the activity source.</summary>
+    /// <summary>The name of the activity source.</summary>
     public const string SourceName = "GoQueue.Client";
 
-    /// <summary>Of the meter.</summary>
+    /// <summary>The name of the meter.</summary>
     public const string MeterName = "GoQueue.Client";
 }

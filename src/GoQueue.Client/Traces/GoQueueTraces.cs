@@ -5,8 +5,9 @@ using Google.Protobuf;
 namespace GoQueue.Client;
 
 /// <summary>
-/// The recorded lives of messages: what happened to them, when, where and why. Topics say what is recorded (<see cref="TopicConfiguration.Tracing"/>); what fails always is. Every method makes one
-/// call within <see cref="GoQueueClientOptions.RequestTimeout"/>, at any node, and is safe to use from any thread. Failures are <see cref="GoQueueException"/>.
+/// Queries message traces, which record what happened to a message, when, where and why. <see cref="TopicConfiguration.Tracing"/>
+/// determines which messages are traced; failures are always traced. Each method makes one call to any node within
+/// <see cref="GoQueueClientOptions.RequestTimeout"/>. This class is thread-safe. Failures throw <see cref="GoQueueException"/>.
 /// </summary>
 public sealed class GoQueueTraces
 {
@@ -19,26 +20,30 @@ public sealed class GoQueueTraces
         this.caller = caller;
     }
 
-    /// <summary>The messages of one trace, oldest first. Empty when nothing was recorded, or is not kept any more.</summary>
-    /// <param name="traceId">32 lower-case hexadecimal digits: of the traceparent of a message, or as an answer named it.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>
+    /// Returns the messages of one trace, oldest first. Empty if nothing was recorded or the trace is no longer retained.
+    /// </summary>
+    /// <param name="traceId">32 lower-case hexadecimal digits, from a message's traceparent or from a response.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<TraceReport> GetAsync(string traceId, CancellationToken cancellationToken = default)
     {
         TracesGetResponse found = await CallAsync("Get", new TracesGetRequest { TraceId = traceId }, TracesGetResponse.Parser, cancellationToken).ConfigureAwait(false);
         return new TraceReport([.. found.Messages.Select(RecordedMessage.Of)], [.. found.SilentNodes]);
     }
 
-    /// <summary>One message by its place; null when nothing was recorded of it, or is not kept any more.</summary>
-    /// <param name="topic">Name of the topic.</param>
-    /// <param name="partition">Number of the partition.</param>
+    /// <summary>
+    /// Returns the trace of the message at an offset, or null if nothing was recorded or the trace is no longer retained.
+    /// </summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="partition">The partition number.</param>
     /// <param name="offset">Offset of the message.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<RecordedMessage?> GetAsync(string topic, int partition, long offset, CancellationToken cancellationToken = default) =>
         (await SearchAsync(new TraceSearch { Topic = topic, Partition = partition, Offset = offset, Limit = 1 }, cancellationToken).ConfigureAwait(false)).Messages is [var only, ..] ? only : null;
 
-    /// <summary>Messages whose recorded life is as asked, the newest first.</summary>
-    /// <param name="search">Everything that is given has to hold.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Searches message traces, newest first.</summary>
+    /// <param name="search">The filters, all of which must match.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<TraceReport> SearchAsync(TraceSearch search, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(search);
@@ -66,8 +71,8 @@ public sealed class GoQueueTraces
         return new TraceReport([.. found.Messages.Select(RecordedMessage.Of)], [.. found.SilentNodes]);
     }
 
-    /// <summary>What each node has recorded and dropped.</summary>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Reports how many trace events each node has recorded and dropped.</summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<TraceStatistics>> DescribeAsync(CancellationToken cancellationToken = default) =>
     [
         .. (await CallAsync("Describe", new TracesDescribeRequest(), TracesDescribeResponse.Parser, cancellationToken).ConfigureAwait(false)).Nodes.Select(static node =>

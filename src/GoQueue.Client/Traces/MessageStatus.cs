@@ -1,29 +1,29 @@
 namespace GoQueue.Client;
 
-/// <summary>What the last recorded step made of a message.</summary>
+/// <summary>The status of a message after its last recorded event.</summary>
 public enum MessageStatus
 {
-    /// <summary>Stored, and delivered to no group that was recorded.</summary>
+    /// <summary>Stored, with no recorded delivery to a group.</summary>
     Waiting,
 
-    /// <summary>Waits for its time.</summary>
+    /// <summary>Delayed and not yet due.</summary>
     Scheduled,
 
     /// <summary>Leased to a consumer.</summary>
     InWork,
 
-    /// <summary>Comes again after a failure.</summary>
+    /// <summary>Failed and awaiting redelivery.</summary>
     Retrying,
 
     /// <summary>Acknowledged.</summary>
     Acked,
 
-    /// <summary>Cancelled before its time.</summary>
+    /// <summary>Cancelled before it was due.</summary>
     Cancelled,
 
-    /// <summary>Given up, and kept in the dead-letter topic.</summary>
+    /// <summary>Moved to the dead-letter topic.</summary>
     DeadLettered,
 
-    /// <summary>Given up, of a topic that keeps no dead letters.</summary>
+    /// <summary>Finally failed in a topic with dead-lettering disabled.</summary>
     Discarded,
 }

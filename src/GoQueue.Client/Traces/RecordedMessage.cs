@@ -1,21 +1,21 @@
 namespace GoQueue.Client;
 
-/// <summary>The recorded life of one message, over all places that it had.</summary>
-/// <param name="TraceId">Of its traceparent; made from its first place without one.</param>
-/// <param name="Topic">Its first place.</param>
-/// <param name="Partition">Of that topic.</param>
-/// <param name="Offset">In that partition.</param>
-/// <param name="Status">What became of it.</param>
-/// <param name="Steps">In order of time; never empty.</param>
+/// <summary>The trace of one message across all the offsets that it has had.</summary>
+/// <param name="TraceId">The id from the message's traceparent or, without one, an id derived from its original location.</param>
+/// <param name="Topic">The original topic.</param>
+/// <param name="Partition">The original partition.</param>
+/// <param name="Offset">The original offset.</param>
+/// <param name="Status">The status after the last event.</param>
+/// <param name="Steps">The trace events in time order. Never empty.</param>
 public sealed record RecordedMessage(string TraceId, string Topic, int Partition, long Offset, MessageStatus Status, IReadOnlyList<RecordedStep> Steps)
 {
-    /// <summary>As its producer gave it; null for none, and for one that W3C Trace Context ignores.</summary>
+    /// <summary>The traceparent that the producer set. Null if it is missing or invalid under W3C Trace Context.</summary>
     public string? TraceParent { get; init; }
 
-    /// <summary>Null for none, for one that is no text, and for one of more than 256 bytes.</summary>
+    /// <summary>The message key. Null if the key is missing, is not text, or exceeds 256 bytes.</summary>
     public string? Key { get; init; }
 
-    /// <summary>From the first recorded step to the last.</summary>
+    /// <summary>The time from the first recorded event to the last.</summary>
     public TimeSpan Duration => Steps[^1].Time - Steps[0].Time;
 
     internal static RecordedMessage Of(Contracts.V1.MessageTrace wire) =>

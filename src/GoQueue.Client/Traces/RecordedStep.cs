@@ -1,29 +1,31 @@
 namespace GoQueue.Client;
 
-/// <summary>Something that happened to a message.</summary>
-/// <param name="Time">When, by the clock of the node.</param>
-/// <param name="Step">What.</param>
-/// <param name="Topic">Where the message stood: a delayed one, a dead letter and one that was sent again each have a place of their own.</param>
-/// <param name="Partition">Of that topic.</param>
-/// <param name="Offset">In that partition.</param>
+/// <summary>An event in a message trace.</summary>
+/// <param name="Time">The time of the event, by the node's clock.</param>
+/// <param name="Step">The kind of event.</param>
+/// <param name="Topic">
+/// The message's topic at the time of the event. Delayed, dead-lettered and redriven copies each have their own location.
+/// </param>
+/// <param name="Partition">The message's partition at that time.</param>
+/// <param name="Offset">The message's offset at that time.</param>
 public sealed record RecordedStep(DateTimeOffset Time, TraceStep Step, string Topic, int Partition, long Offset)
 {
-    /// <summary>The node that did it; null where only the timestamp of the message tells.</summary>
+    /// <summary>The node on which the event occurred. Null if the event is inferred from the message timestamp.</summary>
     public string? Node { get; init; }
 
-    /// <summary>The group, of deliveries and what became of them.</summary>
+    /// <summary>The consumer group, for deliveries and their outcomes.</summary>
     public string? Group { get; init; }
 
-    /// <summary>The consumer, as far as it has a name.</summary>
+    /// <summary>The consumer's name, if it has one.</summary>
     public string? Consumer { get; init; }
 
-    /// <summary>Deliveries to the group so far; 0 for other steps.</summary>
+    /// <summary>The number of deliveries to the group so far, or 0 for other events.</summary>
     public int Attempt { get; init; }
 
-    /// <summary>What the consumer said, or why it was given up.</summary>
+    /// <summary>The reason that the consumer gave, or why the message was dead-lettered or discarded.</summary>
     public string? Reason { get; init; }
 
-    /// <summary>When the lease ends, or the message is due or comes again.</summary>
+    /// <summary>When the lease expires, or when the message is due or redelivered.</summary>
     public DateTimeOffset? Until { get; init; }
 
     internal static RecordedStep Of(Contracts.V1.TraceEvent wire) =>

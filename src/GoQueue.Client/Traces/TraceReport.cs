@@ -1,6 +1,6 @@
 namespace GoQueue.Client;
 
-/// <summary>Recorded messages that were found.</summary>
-/// <param name="Messages">With all that happened to them.</param>
-/// <param name="SilentNodes">Did not answer: what only they recorded is missing.</param>
+/// <summary>The result of a trace query.</summary>
+/// <param name="Messages">The matching messages with all their events.</param>
+/// <param name="SilentNodes">The nodes that did not respond. Events that only they recorded are missing.</param>
 public sealed record TraceReport(IReadOnlyList<RecordedMessage> Messages, IReadOnlyList<string> SilentNodes);

@@ -1,32 +1,32 @@
 namespace GoQueue.Client;
 
-/// <summary>Which recorded messages are looked for; everything that is given has to hold.</summary>
+/// <summary>Filters for a trace search. A message must match all the filters that are set.</summary>
 public sealed record TraceSearch
 {
-    /// <summary>Something happened in this topic.</summary>
+    /// <summary>Matches messages with an event in this topic.</summary>
     public string? Topic { get; init; }
 
-    /// <summary>And in this partition.</summary>
+    /// <summary>Restricts <see cref="Topic"/> to this partition.</summary>
     public int? Partition { get; init; }
 
-    /// <summary>With topic and partition: this message.</summary>
+    /// <summary>Matches the message at this offset. Requires the topic and the partition.</summary>
     public long? Offset { get; init; }
 
-    /// <summary>Key of the message, whole.</summary>
+    /// <summary>Matches the whole message key.</summary>
     public string? Key { get; init; }
 
-    /// <summary>Something happened then or later.</summary>
+    /// <summary>Matches messages with an event at or after this time.</summary>
     public DateTimeOffset? From { get; init; }
 
-    /// <summary>Something happened before.</summary>
+    /// <summary>Matches messages with an event before this time.</summary>
     public DateTimeOffset? To { get; init; }
 
-    /// <summary>What became of it.</summary>
+    /// <summary>Matches messages with this status.</summary>
     public MessageStatus? Status { get; init; }
 
-    /// <summary>From the first recorded step to the last.</summary>
+    /// <summary>The time from the first recorded event to the last.</summary>
     public TimeSpan MinDuration { get; init; }
 
-    /// <summary>Messages at most, 1 to 1000.</summary>
+    /// <summary>The maximum number of messages, 1 to 1000.</summary>
     public int Limit { get; init; } = 20;
 }

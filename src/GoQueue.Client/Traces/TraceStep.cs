@@ -1,56 +1,56 @@
 namespace GoQueue.Client;
 
-/// <summary>What may happen to a message.</summary>
+/// <summary>The kind of event in a message trace.</summary>
 public enum TraceStep
 {
-    /// <summary>It came to the leader of its partition.</summary>
+    /// <summary>The partition leader received the message.</summary>
     Received,
 
-    /// <summary>The leader has it on its disk, as the topic's flush mode says.</summary>
+    /// <summary>The leader stored the message according to the topic's flush mode.</summary>
     Stored,
 
-    /// <summary>All in-sync replicas have it: consumers may get it.</summary>
+    /// <summary>All in-sync replicas have the message, so it is visible to consumers.</summary>
     Replicated,
 
-    /// <summary>It waits for its time.</summary>
+    /// <summary>The message was scheduled for delayed delivery.</summary>
     Scheduled,
 
-    /// <summary>It waits for another time.</summary>
+    /// <summary>The delayed message was rescheduled.</summary>
     Moved,
 
-    /// <summary>It is not delivered.</summary>
+    /// <summary>The delayed message was cancelled.</summary>
     Cancelled,
 
-    /// <summary>Its time has come, and it has another offset.</summary>
+    /// <summary>The delayed message became due and received a new offset.</summary>
     Due,
 
-    /// <summary>A consumer works on it.</summary>
+    /// <summary>The message was leased to a consumer.</summary>
     Leased,
 
-    /// <summary>A group is done with it.</summary>
+    /// <summary>A group acknowledged the message.</summary>
     Acked,
 
-    /// <summary>A consumer gave it back as failed.</summary>
+    /// <summary>A consumer reported that processing failed.</summary>
     Nacked,
 
-    /// <summary>A consumer said that it never will work.</summary>
+    /// <summary>A consumer reported a permanent failure.</summary>
     Rejected,
 
-    /// <summary>Its consumer said nothing in time.</summary>
+    /// <summary>The lease expired before the consumer settled the message.</summary>
     TimedOut,
 
-    /// <summary>Its consumer asked for more time.</summary>
+    /// <summary>The consumer extended the lease.</summary>
     Extended,
 
-    /// <summary>It was given up, and is in the dead-letter topic.</summary>
+    /// <summary>The message was moved to the dead-letter topic.</summary>
     DeadLettered,
 
-    /// <summary>It was given up, and is kept nowhere.</summary>
+    /// <summary>The message finally failed and was discarded.</summary>
     Discarded,
 
-    /// <summary>It was sent again from the dead letters.</summary>
+    /// <summary>The message was redriven from the dead-letter topic.</summary>
     Redriven,
 
-    /// <summary>It outlived its time before a consumer got it.</summary>
+    /// <summary>The message's TTL expired before a consumer received it.</summary>
     Expired,
 }

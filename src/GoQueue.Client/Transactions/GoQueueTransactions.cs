@@ -8,8 +8,9 @@ using Google.Protobuf;
 namespace GoQueue.Client;
 
 /// <summary>
-/// Messages, acknowledgements, positions and delayed messages that happen together or not at all. Begin a transaction, do the work through it, commit it. Safe to use from any thread; each
-/// transactional id has one transaction at a time. Failures are <see cref="GoQueueException"/>.
+/// Runs transactions, which apply publishes, acknowledgements, offset commits and delayed messages atomically. Begin a transaction, perform
+/// the operations through it, and commit it. Each transactional id has one transaction at a time. This class is thread-safe. Failures throw
+/// <see cref="GoQueueException"/>.
 /// </summary>
 public sealed class GoQueueTransactions
 {
@@ -39,13 +40,15 @@ public sealed class GoQueueTransactions
         this.createProducer = createProducer;
     }
 
-    /// <summary>Begins a transaction. Dispose it: one that was not committed is aborted.</summary>
+    /// <summary>Begins a transaction. Always dispose it; disposing aborts an uncommitted transaction.</summary>
     /// <param name="transactionalId">
-    /// The same at every start of a program, and another one for each that runs: whoever begins with it aborts what is open under it and fences who had it before. 1 to 249 printable ASCII
-    /// characters.
+    /// An id that is stable across restarts and unique per running instance: 1 to 249 printable ASCII characters. Beginning a transaction
+    /// aborts any open transaction with this id and fences the previous producer.
     /// </param>
-    /// <param name="timeout">Open for longer, the transaction is aborted by the broker. Null for a minute; 1 s to 15 minutes.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <param name="timeout">
+    /// The broker aborts the transaction if it stays open longer than this. 1 s to 15 minutes; null means one minute.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<GoQueueTransaction> BeginAsync(string transactionalId, TimeSpan? timeout = null, CancellationToken cancellationToken = default)
     {
         int timeoutMillis = (int)Math.Clamp(timeout?.TotalMilliseconds ?? 0, 0, int.MaxValue);
@@ -60,29 +63,37 @@ public sealed class GoQueueTransactions
         return new GoQueueTransaction(this, caller, options, transaction, timeoutMillis, new UsedPartitions([], isSeries: false));
     }
 
-    /// <summary>Those that are open or being ended, the oldest first.</summary>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Lists the transactions that are open or completing, oldest first.</summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<OpenTransaction>> ListAsync(CancellationToken cancellationToken = default) =>
         [.. (await CallAsync("List", new TransactionsListRequest(), TransactionsListResponse.Parser, cancellationToken).ConfigureAwait(false)).Transactions.Select(static one => new OpenTransaction(one))];
 
-    /// <summary>What is known of a transactional id, with how far its partitions can be read. Codes: UnknownTransaction.</summary>
-    /// <param name="transactionalId">Case counts.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>
+    /// Describes a transactional id, including the offsets up to which its partitions are readable. Error codes: UnknownTransaction.
+    /// </summary>
+    /// <param name="transactionalId">The transactional id, which is case-sensitive.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<OpenTransaction> DescribeAsync(string transactionalId, CancellationToken cancellationToken = default)
     {
         TransactionsDescribeRequest request = new() { TransactionalId = transactionalId };
         return new OpenTransaction((await CallAsync("Describe", request, TransactionsDescribeResponse.Parser, cancellationToken).ConfigureAwait(false)).Transaction);
     }
 
-    /// <summary>For operators: aborts what somebody has open, who is told with the next call. Codes: UnknownTransaction, TransactionEnded (nothing is open).</summary>
-    /// <param name="transactionalId">Case counts.</param>
-    /// <param name="cancellationToken">Stops waiting; it may be aborted all the same.</param>
+    /// <summary>
+    /// Aborts another client's open transaction. That client receives an error on its next call. Intended for operators. Error codes:
+    /// UnknownTransaction, TransactionEnded if no transaction is open.
+    /// </summary>
+    /// <param name="transactionalId">The transactional id, which is case-sensitive.</param>
+    /// <param name="cancellationToken">Cancels the wait. The transaction may still be aborted.</param>
     public Task AbortAsync(string transactionalId, CancellationToken cancellationToken = default) =>
         CallAsync("Cancel", new TransactionsCancelRequest { TransactionalId = transactionalId }, TransactionsCancelResponse.Parser, cancellationToken);
 
-    /// <summary>The same, shown before it is done or done as it was shown. Codes: also PreconditionFailed, when another transaction was begun meanwhile.</summary>
-    /// <param name="request">The transactional id, and a dry run or the plan of one.</param>
-    /// <param name="cancellationToken">Stops waiting; it may be aborted all the same.</param>
+    /// <summary>
+    /// Aborts another client's open transaction. A dry run returns a plan and changes nothing. A request with a plan id applies exactly
+    /// that plan. Also fails with PreconditionFailed if another transaction has begun since the plan.
+    /// </summary>
+    /// <param name="request">The transactional id, with an optional dry-run flag or plan id.</param>
+    /// <param name="cancellationToken">Cancels the wait. The transaction may still be aborted.</param>
     public Task<TransactionsCancelResponse> AbortAsync(TransactionsCancelRequest request, CancellationToken cancellationToken = default) =>
         CallAsync("Cancel", request, TransactionsCancelResponse.Parser, cancellationToken);
 

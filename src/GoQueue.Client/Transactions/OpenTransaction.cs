@@ -2,7 +2,7 @@ using GoQueue.Contracts.V1;
 
 namespace GoQueue.Client;
 
-/// <summary>Where a transactional id stands.</summary>
+/// <summary>The state of a transactional id.</summary>
 public enum TransactionStage
 {
     /// <summary>No transaction is open.</summary>
@@ -11,14 +11,14 @@ public enum TransactionStage
     /// <summary>A transaction is open.</summary>
     Ongoing,
 
-    /// <summary>It is committed for good; some partition does not show it yet.</summary>
+    /// <summary>The commit is final, but not yet visible in every partition.</summary>
     Committing,
 
-    /// <summary>It is aborted for good; some partition does not show it yet.</summary>
+    /// <summary>The abort is final, but not yet visible in every partition.</summary>
     Aborting,
 }
 
-/// <summary>A transaction as operators see it.</summary>
+/// <summary>The status of a transaction, for operators.</summary>
 public sealed class OpenTransaction
 {
     internal OpenTransaction(TransactionDescription wire)
@@ -41,37 +41,39 @@ public sealed class OpenTransaction
             one.Topic, one.Partition, one.HasReadableTo ? one.ReadableTo : null, one.HasMessagesBehind ? one.MessagesBehind : null))];
     }
 
-    /// <summary>Names its client.</summary>
+    /// <summary>The transactional id, which identifies the producer.</summary>
     public string TransactionalId { get; }
 
-    /// <summary>With <see cref="Epoch"/>, what partitions know it by.</summary>
+    /// <summary>The producer id. Together with <see cref="Epoch"/>, it identifies the transaction in partitions.</summary>
     public long ProducerId { get; }
 
-    /// <summary>Raised with every transaction.</summary>
+    /// <summary>The producer epoch, incremented for every transaction.</summary>
     public int Epoch { get; }
 
-    /// <summary>Whether it is open.</summary>
+    /// <summary>The state of the transaction.</summary>
     public TransactionStage Stage { get; }
 
-    /// <summary>Since it began; zero when none is open.</summary>
+    /// <summary>The time since the transaction began, or zero if none is open.</summary>
     public TimeSpan Age { get; }
 
-    /// <summary>Open for longer, it is aborted.</summary>
+    /// <summary>The transaction is aborted if it stays open longer than this.</summary>
     public TimeSpan Timeout { get; }
 
-    /// <summary>Where its client runs.</summary>
+    /// <summary>The host of the client that began the transaction.</summary>
     public string ClientHost { get; }
 
-    /// <summary>When it last changed.</summary>
+    /// <summary>When the transaction last changed.</summary>
     public DateTimeOffset LastUsed { get; }
 
-    /// <summary>Where it has written.</summary>
+    /// <summary>The partitions that the transaction has written to.</summary>
     public IReadOnlyList<TransactionPartitionState> Partitions { get; }
 }
 
 /// <summary>A partition that a transaction has written to.</summary>
-/// <param name="Topic">Its topic.</param>
-/// <param name="Partition">Its number.</param>
-/// <param name="ReadableTo">Where readers of committed messages stop; null when nobody was asked.</param>
-/// <param name="MessagesBehind">What is stored behind that and waits for this transaction or another one; null when nobody was asked.</param>
+/// <param name="Topic">The topic.</param>
+/// <param name="Partition">The partition number.</param>
+/// <param name="ReadableTo">The offset at which read-committed consumers stop, or null if the partition was not queried.</param>
+/// <param name="MessagesBehind">
+/// The number of messages after that offset, which are blocked by this or another transaction. Null if the partition was not queried.
+/// </param>
 public readonly record struct TransactionPartitionState(string Topic, int Partition, long? ReadableTo, long? MessagesBehind);

@@ -10,15 +10,15 @@ using Google.Protobuf.Reflection;
 namespace GoQueue.Contracts.Json;
 
 /// <summary>
-/// Messages of the protocol as JSON people like to read: lower camel case, numbers as numbers (64-bit ones too), enum values as their last words in
-/// lower case, every field present, an absent optional one as null. So a shape is defined once, in <c>proto/</c>, for gRPC, REST and the command line.
-/// Not for hot paths: it goes by reflection.
+/// Converts protocol messages to and from readable JSON. Field names are in lower camel case, all numbers (including 64-bit ones) are JSON
+/// numbers, and enum values are in lower case without their prefix. Every field is present, and an absent optional field is null. A message
+/// is therefore defined once, in <c>proto/</c>, for gRPC, REST and the CLI. This class uses reflection, so do not use it on hot paths.
 /// </summary>
 public static class MessageJson
 {
     private static readonly JsonWriterOptions WriterOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    /// <summary>The message as JSON text.</summary>
+    /// <summary>Returns the message as JSON text.</summary>
     public static string ToText(IMessage message)
     {
         ArrayBufferWriter<byte> bytes = new();
@@ -43,7 +43,10 @@ public static class MessageJson
         json.WriteEndObject();
     }
 
-    /// <summary>The value of an enum field in JSON: <c>QUORUM_ROLE_VOTER</c> is <c>voter</c>, the first value <c>unspecified</c>.</summary>
+    /// <summary>
+    /// Returns the JSON name of an enum value: <c>QUORUM_ROLE_VOTER</c> becomes <c>voter</c>, and the first value becomes
+    /// <c>unspecified</c>.
+    /// </summary>
     public static string NameOf(EnumValueDescriptor value)
     {
         string prefix = UpperSnake(value.EnumDescriptor.Name) + "_";
@@ -51,8 +54,8 @@ public static class MessageJson
         return name.ToLowerInvariant().Replace('_', '-');
     }
 
-    /// <summary>Reads an object strictly: no unknown or repeated names, types as they are, numbers within bounds.</summary>
-    /// <exception cref="JsonException">It is not such an object; the message says where and what was expected.</exception>
+    /// <summary>Parses a JSON object strictly. Unknown or duplicate names, wrong types and out-of-range numbers are rejected.</summary>
+    /// <exception cref="JsonException">The input is invalid. The message states the location and the expected value.</exception>
     public static T Read<T>(ReadOnlyMemory<byte> utf8)
         where T : IMessage<T>, new()
     {

@@ -1,11 +1,11 @@
 namespace GoQueue.Contracts.V1;
 
-/// <summary>A request for an act that can be shown before it is done. What a plan is says proto/goqueue/v1/goqueue.proto.</summary>
+/// <summary>A request for an operation that supports a dry run. Plans are described in proto/goqueue/v1/goqueue.proto.</summary>
 public interface IPlannedRequest
 {
-    /// <summary>Answer a plan, and change nothing.</summary>
+    /// <summary>Whether to return a plan and change nothing.</summary>
     bool DryRun { get; set; }
 
-    /// <summary>Do exactly what the plan of this id has shown. Empty: do it as things are.</summary>
+    /// <summary>The id of a plan to apply exactly. If empty, the operation runs directly.</summary>
     string Plan { get; set; }
 }

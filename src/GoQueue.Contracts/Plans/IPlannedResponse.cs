@@ -1,8 +1,8 @@
 namespace GoQueue.Contracts.V1;
 
-/// <summary>The answer to an <see cref="IPlannedRequest"/>.</summary>
+/// <summary>The response to an <see cref="IPlannedRequest"/>.</summary>
 public interface IPlannedResponse
 {
-    /// <summary>Of a dry run; null when the act was done.</summary>
+    /// <summary>The plan from a dry run, or null if the operation was performed.</summary>
     Plan Plan { get; }
 }
