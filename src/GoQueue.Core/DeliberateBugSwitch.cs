@@ -1,8 +1,8 @@
 namespace GoQueue.Core;
 
 /// <summary>
-/// Whether this process may plant faults in its own code to prove that the checkers find them (ADR 0015). Only the hosts of tests set the switch, in their runtime
-/// configuration; it is read once, so that the compiler of a process without it drops the faults together with the questions for them.
+/// Determines whether this process may inject deliberate bugs to prove that the checkers detect them (ADR 0015). Only test hosts set the
+/// switch, in their runtime configuration. It is read once, so that in other processes the JIT compiler removes the bugs and their checks.
 /// </summary>
 public static class DeliberateBugSwitch
 {
@@ -10,7 +10,7 @@ public static class DeliberateBugSwitch
 
     public static bool IsOn { get; } = AppContext.TryGetSwitch(Name, out bool isOn) && isOn;
 
-    /// <summary>Guards every door through which a fault could be planted.</summary>
-    /// <exception cref="InvariantViolationException">A fault is to be planted in a process that is no test.</exception>
+    /// <summary>Guards every entry point that can inject a bug.</summary>
+    /// <exception cref="InvariantViolationException">A bug was requested outside a test process.</exception>
     public static void CheckMayPlant(bool isNone) => Invariant.Check(isNone || IsOn, "faults are planted in the processes of tests only");
 }

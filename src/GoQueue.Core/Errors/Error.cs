@@ -1,6 +1,8 @@
 namespace GoQueue.Core;
 
-/// <summary>A refused request: the code and a sentence with what was expected, what was seen, and the ids needed to find it.</summary>
+/// <summary>
+/// The reason why a request was rejected: an error code and a message with the expected and actual values and the relevant ids.
+/// </summary>
 public readonly record struct Error(ErrorCode Code, string Detail)
 {
     public override string ToString() => $"{ErrorCodes.Name(Code)}: {Detail}";

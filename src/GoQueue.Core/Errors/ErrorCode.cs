@@ -1,8 +1,8 @@
 namespace GoQueue.Core;
 
 /// <summary>
-/// Every way a request can be refused. Numbers are part of the protocol (proto <c>goqueue.v1.ErrorCode</c>) and never change meaning.
-/// One sentence and the retriable mark stand in <see cref="ErrorCodes"/>; the HTTP and gRPC mapping stands in the server.
+/// All error codes. The numbers are part of the protocol (<c>goqueue.v1.ErrorCode</c>) and never change meaning. <see cref="ErrorCodes"/>
+/// holds each code's description and whether it is retriable. The server defines the HTTP and gRPC mappings.
 /// </summary>
 public enum ErrorCode
 {

@@ -3,7 +3,10 @@ using System.Runtime.CompilerServices;
 
 namespace GoQueue.Core;
 
-/// <summary>Checks that stay on in Release. A broken one stops the partition or the process: going on would spread the damage.</summary>
+/// <summary>
+/// Assertions that stay enabled in Release builds. A failed assertion stops the partition or the process, so that corruption does not
+/// spread.
+/// </summary>
 public static class Invariant
 {
     /// <exception cref="InvariantViolationException">The condition is false.</exception>
@@ -16,7 +19,7 @@ public static class Invariant
         }
     }
 
-    /// <summary>As the plain check, with values; they are formatted only when it fails.</summary>
+    /// <summary>Checks a condition and reports the expected and actual values. The values are formatted only if the check fails.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static void Check([DoesNotReturnIf(false)] bool condition, string rule, long expected, long seen)
     {

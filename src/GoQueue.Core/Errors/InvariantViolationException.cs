@@ -1,4 +1,4 @@
 namespace GoQueue.Core;
 
-/// <summary>One of our own rules is broken. Never caught to go on; it ends the loop that owns the resource.</summary>
+/// <summary>An internal invariant was violated. Never catch this exception to continue; it ends the loop that owns the resource.</summary>
 public sealed class InvariantViolationException(string rule) : Exception("Invariant broken: " + rule);

@@ -2,7 +2,9 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace GoQueue.Core;
 
-/// <summary>The value of a request that succeeded, or why it was refused. Expected outcomes travel this way, not as exceptions.</summary>
+/// <summary>
+/// The value of a successful request, or the error of a rejected one. Expected failures are returned as results, not thrown.
+/// </summary>
 public readonly struct Result<T>
 {
     private readonly T? value;
@@ -13,12 +15,12 @@ public readonly struct Result<T>
         Error = error;
     }
 
-    /// <summary>Why the request was refused; its code is <see cref="ErrorCode.None"/> on success.</summary>
+    /// <summary>The error. Its code is <see cref="ErrorCode.None"/> on success.</summary>
     public Error Error { get; }
 
     public bool IsOk => Error.Code == ErrorCode.None;
 
-    /// <summary>The value; asking for it after a refusal is a bug of the caller.</summary>
+    /// <summary>The value. Reading it from a failed result is a bug in the caller.</summary>
     public T Value
     {
         get

@@ -4,27 +4,27 @@ using System.Text;
 namespace GoQueue.Core.Fields;
 
 /// <summary>
-/// Reads big-endian fields from bytes that nobody vouches for, and never beyond them. The first field that does not fit makes the reader broken for
-/// good; from then on it yields zeroes, so that a caller checks once at the end, and before it makes room for a count. <see cref="FieldWriter"/>
-/// writes the same fields.
+/// Reads big-endian fields from untrusted bytes, with bounds checks. The first invalid field permanently marks the reader as broken, and
+/// all later reads return zero. A caller therefore checks only at the end, and before it allocates memory for a count.
+/// <see cref="FieldWriter"/> writes the same fields.
 /// </summary>
-/// <param name="bytes">Stay as they are while the reader is used; blobs and the rest are slices of them.</param>
+/// <param name="bytes">The input, which must not change while the reader is in use. Blobs and the remainder are slices of it.</param>
 public ref struct FieldReader(ReadOnlySpan<byte> bytes)
 {
     private const long MaxNumber = long.MaxValue / 4;
 
     private ReadOnlySpan<byte> rest = bytes;
 
-    /// <summary>A field was cut short or broke its own rule.</summary>
+    /// <summary>Whether a field was truncated or invalid.</summary>
     public bool IsBroken { get; private set; }
 
-    /// <summary>All fields were fine and nothing follows them.</summary>
+    /// <summary>Whether all fields were valid and no bytes remain.</summary>
     public readonly bool IsAtEnd => !IsBroken && rest.IsEmpty;
 
     /// <summary>One byte.</summary>
     public byte ReadByte() => Take(1) is { IsEmpty: false } field ? field[0] : (byte)0;
 
-    /// <summary>A byte that is 0 or 1; anything else breaks the reader.</summary>
+    /// <summary>Reads a byte that must be 0 or 1. Any other value breaks the reader.</summary>
     public bool ReadBoolean()
     {
         byte value = ReadByte();
@@ -48,7 +48,10 @@ public ref struct FieldReader(ReadOnlySpan<byte> bytes)
     /// <summary>Eight bytes.</summary>
     public long ReadInt64() => Take(sizeof(long)) is { IsEmpty: false } field ? BinaryPrimitives.ReadInt64BigEndian(field) : 0;
 
-    /// <summary>An index, term, position or count in eight bytes: 0 or more, and far enough from the end that adding to it does not overflow.</summary>
+    /// <summary>
+    /// Reads an eight-byte index, term, position or count. The value must be non-negative and small enough that adding to it cannot
+    /// overflow.
+    /// </summary>
     public long ReadNumber()
     {
         long value = ReadInt64();
@@ -60,10 +63,13 @@ public ref struct FieldReader(ReadOnlySpan<byte> bytes)
         return IsBroken ? 0 : value;
     }
 
-    /// <summary>16 bytes in the order of the text form.</summary>
+    /// <summary>Reads a 16-byte GUID in the byte order of its text form.</summary>
     public Guid ReadGuid() => Take(16) is { IsEmpty: false } field ? new Guid(field, bigEndian: true) : default;
 
-    /// <summary>A length in two bytes and so many ASCII characters, at most <paramref name="maxLength"/>; empty when the reader is broken.</summary>
+    /// <summary>
+    /// Reads a two-byte length and that many ASCII characters, at most <paramref name="maxLength"/>. Returns an empty string if the reader
+    /// is broken.
+    /// </summary>
     public string ReadName(int maxLength)
     {
         int length = ReadInt16();
@@ -81,7 +87,9 @@ public ref struct FieldReader(ReadOnlySpan<byte> bytes)
         return IsBroken ? string.Empty : Encoding.ASCII.GetString(field);
     }
 
-    /// <summary>A length in four bytes and so many bytes, at most <paramref name="maxLength"/>; empty when the reader is broken.</summary>
+    /// <summary>
+    /// Reads a four-byte length and that many bytes, at most <paramref name="maxLength"/>. Returns an empty span if the reader is broken.
+    /// </summary>
     public ReadOnlySpan<byte> ReadBlob(int maxLength)
     {
         int length = ReadInt32();
@@ -93,7 +101,10 @@ public ref struct FieldReader(ReadOnlySpan<byte> bytes)
         return Take(length);
     }
 
-    /// <summary>A count of items of at least <paramref name="itemSize"/> bytes each, checked against the bytes left; 0 when broken.</summary>
+    /// <summary>
+    /// Reads a count of items of at least <paramref name="itemSize"/> bytes each, and checks it against the remaining bytes. Returns 0 if
+    /// the reader is broken.
+    /// </summary>
     public int ReadCount(int itemSize, int maxCount)
     {
         int count = ReadInt32();
@@ -105,7 +116,7 @@ public ref struct FieldReader(ReadOnlySpan<byte> bytes)
         return IsBroken ? 0 : count;
     }
 
-    /// <summary>All that is left.</summary>
+    /// <summary>Reads all remaining bytes.</summary>
     public ReadOnlySpan<byte> ReadRest()
     {
         ReadOnlySpan<byte> all = rest;
@@ -113,7 +124,7 @@ public ref struct FieldReader(ReadOnlySpan<byte> bytes)
         return all;
     }
 
-    /// <summary>What was read makes no sense to the caller: nothing of it counts.</summary>
+    /// <summary>Marks the reader as broken, for a caller that finds a value invalid.</summary>
     public void Break()
     {
         IsBroken = true;

@@ -41,7 +41,7 @@ public static class FieldWriter
         to.Advance(sizeof(long));
     }
 
-    /// <summary>16 bytes in the order of the text form.</summary>
+    /// <summary>Reads a 16-byte GUID in the byte order of its text form.</summary>
     public static void WriteGuid(this IBufferWriter<byte> to, Guid value)
     {
         bool fits = value.TryWriteBytes(to.GetSpan(16), bigEndian: true, out int written);
@@ -49,7 +49,7 @@ public static class FieldWriter
         to.Advance(16);
     }
 
-    /// <summary>ASCII characters, at most 32767: their number in two bytes, then they.</summary>
+    /// <summary>Writes a two-byte length and then the ASCII characters, at most 32767.</summary>
     public static void WriteName(this IBufferWriter<byte> to, string name)
     {
         Invariant.Check(Ascii.IsValid(name) && name.Length <= short.MaxValue, "a name was validated before it is written");

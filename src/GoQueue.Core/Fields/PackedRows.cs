@@ -5,8 +5,8 @@ using System.Runtime.Intrinsics;
 namespace GoQueue.Core.Fields;
 
 /// <summary>
-/// Rows of one width without the bytes that are the same in all of them (docs/internals/pending-files.md). For hashes with offsets and times, in which Snappy finds little and takes long to look.
-/// Any bytes can be packed: what is not such rows stays as it is.
+/// Compresses fixed-width rows by omitting the bytes that are identical in all rows (docs/internals/pending-files.md). Intended for hashes
+/// with offsets and timestamps, which Snappy compresses slowly and poorly. Input that does not consist of such rows is stored unchanged.
 /// </summary>
 public static class PackedRows
 {
@@ -16,11 +16,11 @@ public static class PackedRows
     /// <summary>The width, and a bit for each byte of a row that is kept.</summary>
     private const int HeadBytes = 1 + sizeof(ulong);
 
-    /// <summary>Room that packing needs for so many bytes.</summary>
+    /// <summary>Returns the buffer size required to pack the given number of bytes.</summary>
     public static int MaxLength(int length) => HeadBytes + MaxWidth + length + sizeof(ulong);
 
-    /// <summary>Answers how many bytes it takes.</summary>
-    /// <param name="to">Of <see cref="MaxLength"/>.</param>
+    /// <summary>Packs the rows and returns the number of bytes written.</summary>
+    /// <param name="to">The destination, of at least <see cref="MaxLength"/> bytes.</param>
     public static int Pack(ReadOnlySpan<byte> rows, int width, Span<byte> to)
     {
         ulong kept = width is >= MinWidth and <= MaxWidth && rows.Length % width == 0 ? Differing(rows, width) : 0;
@@ -54,7 +54,7 @@ public static class PackedRows
         return at;
     }
 
-    /// <summary>Null when these are no such bytes. At most 64 times as many come out.</summary>
+    /// <summary>Unpacks rows, or returns null if the input is invalid. The output is at most 64 times the size of the input.</summary>
     public static byte[]? Unpack(ReadOnlySpan<byte> packed)
     {
         if (packed is [0, .. var unchanged])

@@ -7,11 +7,14 @@ using System.Runtime.Intrinsics.X86;
 
 namespace GoQueue.Core;
 
-/// <summary>CRC-32C (Castagnoli), the checksum of record batches and of every file of ours. Uses the processor's instruction where there is one.</summary>
+/// <summary>
+/// CRC-32C (Castagnoli), the checksum of record batches and of all GoQueue files. Uses the CPU instruction where available.
+/// </summary>
 /// <remarks>
-/// The instruction takes three cycles but a processor starts one every cycle, so long inputs are read in three lanes at once and the three
-/// results joined by a table (M. Adler's method). Measured against the single loop, best of 60 runs: 10.4 to 18.7 GB/s at 64 KiB, 11.3 to 16.6
-/// at 4 KiB, equal below. Processors that multiply 512 bits without carry fold long inputs instead, in one pass, which also suits data that is not in their caches.
+/// The instruction has a latency of three cycles, but the CPU can start one per cycle. Long inputs are therefore processed in three
+/// interleaved lanes whose results are combined with a table (M. Adler's method). Compared with a single loop (best of 60 runs), throughput
+/// rises from 10.4 to 18.7 GB/s at 64 KiB and from 11.3 to 16.6 GB/s at 4 KiB, and is equal for smaller inputs. CPUs with 512-bit
+/// carry-less multiplication instead fold long inputs in one pass, which also suits data that is not in the CPU cache.
 /// </remarks>
 public static class Crc32C
 {

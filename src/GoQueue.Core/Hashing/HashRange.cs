@@ -1,8 +1,8 @@
 namespace GoQueue.Core;
 
 /// <summary>
-/// A closed range of 32-bit key hashes, <c>[First, Last]</c>. The ranges of a topic's partitions cover the whole space without overlap,
-/// so a key belongs to exactly one partition, and a split can divide a range without moving any other key (docs/rules.md Z1, Z2).
+/// A closed range of 32-bit key hashes, <c>[First, Last]</c>. The ranges of a topic's partitions cover the hash space without overlap. A
+/// key therefore belongs to exactly one partition, and splitting a range moves no keys of other ranges (docs/rules.md Z1, Z2).
 /// </summary>
 public readonly record struct HashRange(uint First, uint Last)
 {
@@ -10,7 +10,9 @@ public readonly record struct HashRange(uint First, uint Last)
 
     public bool Contains(uint hash) => hash >= First && hash <= Last;
 
-    /// <summary>Number <paramref name="index"/> of <paramref name="count"/> equal ranges (sizes differ by one at most).</summary>
+    /// <summary>
+    /// Returns range number <paramref name="index"/> of <paramref name="count"/> equal ranges, whose sizes differ by at most one.
+    /// </summary>
     public static HashRange Equal(int index, int count)
     {
         Invariant.Check(count > 0 && index >= 0 && index < count, "a range index lies inside its count");

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace GoQueue.Core;
 
-/// <summary>MurmurHash2 as Kafka's Java client places keys by it: 32 bits, with Kafka's seed.</summary>
+/// <summary>The 32-bit MurmurHash2 with Kafka's seed, which Kafka's Java client uses to partition keys.</summary>
 public static class Murmur2
 {
     private const uint Seed = 0x9747B28C;
@@ -31,6 +31,6 @@ public static class Murmur2
         }
     }
 
-    /// <summary>The partition of a key, of so many.</summary>
+    /// <summary>Returns the partition of a key for the given number of partitions.</summary>
     public static int PartitionOf(ReadOnlySpan<byte> key, int partitions) => (Hash(key) & int.MaxValue) % partitions;
 }

@@ -5,8 +5,8 @@ using System.Runtime.CompilerServices;
 namespace GoQueue.Core;
 
 /// <summary>
-/// MurmurHash3 with seed 0. Of 32 bits (x86) it maps a message key into the hash space that partitions divide, which is part of the protocol: clients in any language must agree
-/// on it bit for bit. Of 128 bits (x64) it stands for a message id where partitions remember it.
+/// MurmurHash3 with seed 0. The 32-bit (x86) variant maps a message key into the hash space that partitions divide. It is part of the
+/// protocol, so clients in every language must compute the same value. The 128-bit (x64) variant hashes message ids for deduplication.
 /// </summary>
 public static class Murmur3
 {
@@ -47,7 +47,7 @@ public static class Murmur3
 
     private static uint Mix(uint word) => BitOperations.RotateLeft(word * C1, 15) * C2;
 
-    /// <summary>128 bits: the low and the high half.</summary>
+    /// <summary>Returns the low and high halves of the 128-bit hash.</summary>
     public static (ulong Low, ulong High) Hash128(ReadOnlySpan<byte> bytes)
     {
         ulong low = 0;

@@ -1,12 +1,12 @@
 namespace GoQueue.Core;
 
 /// <summary>
-/// Number of one registration of a broker: the metadata version that its registration made. A broker that restarted has a higher one, so whatever
-/// was said of it before is recognised as old (docs/rules.md R6, L3). The first possible is 1.
+/// Identifies one registration of a broker by the metadata version that the registration created. A restarted broker has a higher epoch, so
+/// information about its earlier registration is recognised as stale (docs/rules.md R6, L3). The lowest valid epoch is 1.
 /// </summary>
 public readonly record struct BrokerEpoch(long Value) : IComparable<BrokerEpoch>
 {
-    /// <summary>Never registered, or not known.</summary>
+    /// <summary>The broker has never registered, or its epoch is unknown.</summary>
     public static readonly BrokerEpoch None = new(0);
 
     public bool IsNone => Value <= 0;

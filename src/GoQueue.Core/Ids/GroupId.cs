@@ -1,6 +1,8 @@
 namespace GoQueue.Core;
 
-/// <summary>A consumer group. One that is deleted and made again under the same name has another id, so that nothing old counts for it.</summary>
+/// <summary>
+/// The id of a consumer group. A group that is deleted and re-created with the same name gets a new id, so it inherits no state.
+/// </summary>
 public readonly record struct GroupId(Guid Value) : IComparable<GroupId>
 {
     public int CompareTo(GroupId other) => Value.CompareTo(other.Value);

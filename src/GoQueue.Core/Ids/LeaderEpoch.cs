@@ -1,11 +1,11 @@
 namespace GoQueue.Core;
 
-/// <summary>Number of a leadership of one partition, raised by every leader change (docs/rules.md E1). First is 0.</summary>
+/// <summary>The leader epoch of a partition. It starts at 0 and is incremented by every leader change (docs/rules.md E1).</summary>
 public readonly record struct LeaderEpoch(int Value) : IComparable<LeaderEpoch>
 {
     public static readonly LeaderEpoch Zero = new(0);
 
-    /// <summary>Unknown epoch; also what a client writes into a batch it sends.</summary>
+    /// <summary>An unknown epoch. Clients also write this value into the batches that they send.</summary>
     public static readonly LeaderEpoch None = new(-1);
 
     public int CompareTo(LeaderEpoch other) => Value.CompareTo(other.Value);

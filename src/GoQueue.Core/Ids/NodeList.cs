@@ -2,7 +2,7 @@ using System.Collections;
 
 namespace GoQueue.Core;
 
-/// <summary>A short list of nodes, each once, in an order that means something to its owner. Immutable, compared by content.</summary>
+/// <summary>A short, ordered list of distinct nodes. It is immutable and compared by value.</summary>
 public sealed class NodeList : IReadOnlyList<NodeId>, IEquatable<NodeList>
 {
     public static readonly NodeList Empty = new([]);
@@ -15,7 +15,7 @@ public sealed class NodeList : IReadOnlyList<NodeId>, IEquatable<NodeList>
 
     public NodeId this[int index] => nodes[index];
 
-    /// <summary>The nodes must differ from each other.</summary>
+    /// <summary>Creates a list. The nodes must be distinct.</summary>
     public static NodeList Of(params ReadOnlySpan<NodeId> nodes)
     {
         for (int i = 1; i < nodes.Length; i++)
@@ -30,7 +30,7 @@ public sealed class NodeList : IReadOnlyList<NodeId>, IEquatable<NodeList>
 
     public bool Contains(NodeId node) => IndexOf(node) >= 0;
 
-    /// <summary>-1 when it is not there.</summary>
+    /// <summary>Returns the index of a node, or -1 if it is not in the list.</summary>
     public int IndexOf(NodeId node) => Array.IndexOf(nodes, node);
 
     public bool ContainsAll(NodeList others)
@@ -46,15 +46,15 @@ public sealed class NodeList : IReadOnlyList<NodeId>, IEquatable<NodeList>
         return true;
     }
 
-    /// <summary>This order, without these.</summary>
+    /// <summary>Returns this list without the given nodes, in the same order.</summary>
     public NodeList Without(NodeList others) => Where(node => !others.Contains(node));
 
     public NodeList Without(NodeId other) => Contains(other) ? Where(node => node != other) : this;
 
-    /// <summary>With the node at the end; the same list when it is there already.</summary>
+    /// <summary>Returns this list with the node appended, or the same list if it already contains the node.</summary>
     public NodeList With(NodeId node) => Contains(node) ? this : new NodeList([.. nodes, node]);
 
-    /// <summary>With those at the end that are not there yet.</summary>
+    /// <summary>Returns this list with the missing nodes appended.</summary>
     public NodeList With(NodeList others)
     {
         NodeList all = this;
@@ -66,7 +66,7 @@ public sealed class NodeList : IReadOnlyList<NodeId>, IEquatable<NodeList>
         return all;
     }
 
-    /// <summary>Those that fit, in this order; the same list when all do.</summary>
+    /// <summary>Returns the matching nodes in the same order, or the same list if all match.</summary>
     public NodeList Where(Func<NodeId, bool> fits)
     {
         NodeId[] kept = Array.FindAll(nodes, node => fits(node));

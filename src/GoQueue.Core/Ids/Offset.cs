@@ -1,6 +1,8 @@
 namespace GoQueue.Core;
 
-/// <summary>Position of a record in a partition, counted from 0. Dense at append; compaction may leave gaps.</summary>
+/// <summary>
+/// The position of a record in a partition, starting at 0. Appended records have consecutive offsets; compaction may leave gaps.
+/// </summary>
 public readonly record struct Offset(long Value) : IComparable<Offset>
 {
     public static readonly Offset Zero = new(0);

@@ -1,8 +1,8 @@
 namespace GoQueue.Core;
 
 /// <summary>
-/// Number of a state of one partition in the metadata, raised by every change of its leader, replicas, ISR or ELR. A change names the one it was
-/// based on and is refused when another came first (docs/rules.md R6). First is 0.
+/// The version of a partition's metadata. It starts at 0 and is incremented by every change of the leader, replicas, ISR or ELR. A change
+/// carries the epoch that it was based on, and is rejected if another change was applied first (docs/rules.md R6).
 /// </summary>
 public readonly record struct PartitionEpoch(int Value) : IComparable<PartitionEpoch>
 {

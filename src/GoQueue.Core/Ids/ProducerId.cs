@@ -1,9 +1,9 @@
 namespace GoQueue.Core;
 
-/// <summary>Identity of an idempotent producer, given out by the metadata log and never reused.</summary>
+/// <summary>The id of an idempotent producer. It is allocated through the metadata log and never reused.</summary>
 public readonly record struct ProducerId(long Value) : IComparable<ProducerId>
 {
-    /// <summary>The batch carries no producer identity.</summary>
+    /// <summary>The batch has no producer id.</summary>
     public static readonly ProducerId None = new(-1);
 
     public bool IsNone => Value < 0;

@@ -1,6 +1,8 @@
 namespace GoQueue.Core;
 
-/// <summary>Identity of a topic for its whole life; a topic made again under the same name gets another one. Directory names come from it.</summary>
+/// <summary>
+/// The permanent id of a topic, which is used in directory names. A topic that is re-created with the same name gets a new id.
+/// </summary>
 public readonly record struct TopicId(Guid Value) : IComparable<TopicId>
 {
     public int CompareTo(TopicId other) => Value.CompareTo(other.Value);

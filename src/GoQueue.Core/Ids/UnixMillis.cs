@@ -1,9 +1,11 @@
 namespace GoQueue.Core;
 
-/// <summary>A wall-clock instant in milliseconds since 1970-01-01T00:00:00Z. Stamps records; never measures elapsed time.</summary>
+/// <summary>
+/// A wall-clock instant in milliseconds since 1970-01-01T00:00:00Z. Use it for timestamps, never to measure elapsed time.
+/// </summary>
 public readonly record struct UnixMillis(long Value) : IComparable<UnixMillis>
 {
-    /// <summary>No time known.</summary>
+    /// <summary>An unknown time.</summary>
     public static readonly UnixMillis None = new(-1);
 
     public bool IsNone => Value < 0;

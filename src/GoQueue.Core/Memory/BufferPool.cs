@@ -2,12 +2,15 @@ using System.Numerics;
 
 namespace GoQueue.Core;
 
-/// <summary>The arrays of <see cref="SharedBuffer"/> while nobody uses them: any number of any size, up to so many bytes together. Any thread.</summary>
+/// <summary>A thread-safe pool of idle arrays for <see cref="SharedBuffer"/>. It limits their total size but not their number.</summary>
 /// <remarks>
-/// The runtime's pool keeps a few dozen arrays of each size. A tail cache gives back hundreds of small ones for one large batch and wants them again a moment later, so most were made anew, lived on in the cache and
-/// were copied by two collections: those pauses were the tail of the latency of a publish.
+/// The runtime's pool keeps only a few dozen arrays of each size. A tail cache evicts hundreds of small arrays for one large batch and
+/// needs them again shortly afterwards. With the runtime's pool, most would be reallocated, survive in the cache and be copied by two
+/// garbage collections, whose pauses dominate the tail latency of publishes.
 /// </remarks>
-/// <param name="maxIdleBytes">Beyond it the size gives way that was not asked for the longest. Arrays of more than half of it are not kept.</param>
+/// <param name="maxIdleBytes">
+/// The limit on idle bytes. Above it, the least recently requested size is evicted. Arrays larger than half the limit are not pooled.
+/// </param>
 public sealed class BufferPool(int maxIdleBytes)
 {
     /// <summary>There are so many sizes from one power of two to the next: a new array is at most a quarter longer than asked for.</summary>
@@ -24,17 +27,22 @@ public sealed class BufferPool(int maxIdleBytes)
     private long rents;
     private long idleBytes;
 
-    /// <summary>Keeps 4 MiB for each processor and 16 MiB at least, but no more than a thirty-second of the memory that the runtime may use.</summary>
+    /// <summary>
+    /// The process-wide pool. It keeps 4 MiB per CPU and at least 16 MiB, but at most 1/32 of the memory available to the runtime.
+    /// </summary>
     public static BufferPool OfThisProcess { get; } =
         new((int)Math.Min(Math.Clamp(Environment.ProcessorCount, 4, 64) << 22, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 32));
 
-    /// <summary>Of the arrays that wait to be used again.</summary>
+    /// <summary>The total size of the idle arrays.</summary>
     public long IdleBytes => Volatile.Read(ref idleBytes);
 
-    /// <summary>The length of an array that is made for so many bytes.</summary>
+    /// <summary>Returns the length of the array that is allocated for the requested number of bytes.</summary>
     public int LengthFor(int length) => ClassOf(length) < idle.Length ? LengthOf(ClassOf(length)) : length;
 
-    /// <summary>An array of at least that length, with unspecified content. An idle one serves that is less than twice as long as a new one: else every change in the sizes of batches would make new ones.</summary>
+    /// <summary>
+    /// Returns an array of at least the given length, with unspecified content. An idle array is reused if it is less than twice as long as
+    /// a new one would be, so that changing batch sizes do not cause new allocations.
+    /// </summary>
     public byte[] Rent(int length)
     {
         int first = ClassOf(length);
@@ -61,7 +69,7 @@ public sealed class BufferPool(int maxIdleBytes)
         return GC.AllocateUninitializedArray<byte>(bytes, pinned: bytes is >= SmallestPinnedBytes and < LargeObjectBytes);
     }
 
-    /// <param name="array">Of <see cref="Rent"/>; nobody uses it any more.</param>
+    /// <param name="array">An array from <see cref="Rent"/> that is no longer in use.</param>
     public void Return(byte[] array)
     {
         int at = ClassOf(array.Length);

@@ -1,9 +1,9 @@
 namespace GoQueue.Core;
 
-/// <summary>Part of a <see cref="SharedBuffer"/>. Whoever hands a slice over says who owns its reference.</summary>
+/// <summary>A part of a <see cref="SharedBuffer"/>. Code that passes a slice must document who owns the reference.</summary>
 public readonly record struct BufferSlice(SharedBuffer Buffer, int Start, int Length)
 {
-    /// <summary>A buffer of its own, whose one reference belongs to the caller.</summary>
+    /// <summary>Copies the bytes into a new buffer, whose single reference the caller owns.</summary>
     public static BufferSlice CopyOf(ReadOnlySpan<byte> bytes) => new(SharedBuffer.CopyOf(bytes), 0, bytes.Length);
 
     public ReadOnlySpan<byte> Span => Buffer.Span.Slice(Start, Length);

@@ -1,8 +1,8 @@
 namespace GoQueue.Core;
 
-/// <summary>Memory that can be had back at any time: what it holds is read from the disk instead.</summary>
+/// <summary>A cache whose memory can be reclaimed at any time, because its content can be read from disk.</summary>
 public interface IYieldingCache
 {
-    /// <summary>Gives up half of it, the oldest first; all of it when nothing was added since the last call. Any thread.</summary>
+    /// <summary>Evicts the older half of the cache, or everything if nothing was added since the last call. Thread-safe.</summary>
     void Yield();
 }

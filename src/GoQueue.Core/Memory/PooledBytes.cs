@@ -3,8 +3,8 @@ using System.Buffers;
 namespace GoQueue.Core;
 
 /// <summary>
-/// A growing run of bytes in one pooled array, for an encoder that reuses it. Not thread-safe. The owner disposes it; it may be used
-/// again afterwards and then rents anew.
+/// A growable byte buffer in one pooled array, for reuse by an encoder. Not thread-safe. The owner must dispose it. If it is used after
+/// disposal, it rents a new array.
 /// </summary>
 public sealed class PooledBytes(int initialCapacity) : IBufferWriter<byte>, IDisposable
 {
@@ -18,10 +18,10 @@ public sealed class PooledBytes(int initialCapacity) : IBufferWriter<byte>, IDis
 
     public Span<byte> Span => array.AsSpan(0, Length);
 
-    /// <summary>Good until the next change.</summary>
+    /// <summary>The bytes in use, valid until the next change.</summary>
     public ReadOnlyMemory<byte> Memory => array.AsMemory(0, Length);
 
-    /// <summary>Makes room for <paramref name="count"/> more bytes, counts them as used and returns them; their content is unspecified.</summary>
+    /// <summary>Appends <paramref name="count"/> bytes with unspecified content and returns them.</summary>
     public Span<byte> Extend(int count)
     {
         int start = Length;
@@ -49,7 +49,7 @@ public sealed class PooledBytes(int initialCapacity) : IBufferWriter<byte>, IDis
 
     public void Advance(int count) => Extend(count);
 
-    /// <summary>Forgets all bytes after the first <paramref name="length"/>, and keeps the array.</summary>
+    /// <summary>Discards all bytes after the first <paramref name="length"/>, and keeps the array.</summary>
     public void Truncate(int length)
     {
         Invariant.Check(length >= 0 && length <= Length, "a run of bytes only shrinks");
@@ -57,7 +57,8 @@ public sealed class PooledBytes(int initialCapacity) : IBufferWriter<byte>, IDis
     }
 
     /// <summary>
-    /// The bytes as a buffer, whose reference is the caller's; none are left here. Where they fill half of the array it goes with them, and the next one is as long from the start; else they are copied.
+    /// Moves the bytes into a buffer whose reference the caller owns, and leaves this instance empty. If the bytes fill at least half of
+    /// the array, the array itself is transferred and the next array starts at the same size. Otherwise the bytes are copied.
     /// </summary>
     public SharedBuffer Take()
     {

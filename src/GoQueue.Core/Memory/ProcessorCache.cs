@@ -3,10 +3,12 @@ using System.Runtime.Intrinsics.X86;
 
 namespace GoQueue.Core;
 
-/// <summary>For loops that look at places all over a large array: the processor fetches several at once when it hears of them early.</summary>
+/// <summary>
+/// Prefetch hints for loops that access a large array at random, so that the CPU can load several cache lines concurrently.
+/// </summary>
 public static class ProcessorCache
 {
-    /// <summary>The place will be looked at soon. Changes nothing but the time that takes.</summary>
+    /// <summary>Hints that the location will be read soon. This affects only performance.</summary>
     public static unsafe void Prefetch<T>(ref readonly T place)
     {
         if (Sse.IsSupported)

@@ -1,11 +1,11 @@
 namespace GoQueue.Core;
 
 /// <summary>
-/// A pooled, reference-counted run of bytes: what the network read, the log wrote, the tail cache keeps and the fetch responses send is one
-/// such buffer. Born with one reference, which belongs to whoever rented it. Every holder takes a reference with <see cref="TryRetain"/>
-/// (or receives one) and gives it up once with <see cref="Release"/>; the last release returns the bytes to the pool.
+/// A pooled, reference-counted byte buffer. Network reads, log writes, the tail cache and fetch responses share the same buffer. A new
+/// buffer has one reference, owned by the caller that rented it. Each holder receives a reference or takes one with
+/// <see cref="TryRetain"/>, and calls <see cref="Release"/> once. The last release returns the bytes to the pool.
 /// </summary>
-/// <remarks>Retain and release are safe from any thread. The bytes themselves are written only before the buffer is shared.</remarks>
+/// <remarks>Retain and release are thread-safe. The bytes are written only before the buffer is shared.</remarks>
 public sealed class SharedBuffer : IDisposable
 {
     private static long held;
@@ -22,11 +22,12 @@ public sealed class SharedBuffer : IDisposable
         Length = length;
     }
 
-    /// <summary>Bytes of all buffers of this process that somebody holds, with the room that the pool gave beyond what was asked for.</summary>
+    /// <summary>The total size of all buffers in use in this process, including capacity beyond the requested lengths.</summary>
     public static long HeldBytes => Volatile.Read(ref held);
 
     /// <summary>
-    /// Bytes of memory that it takes, unless the pool had only a longer array at hand, which <see cref="HeldBytes"/> counts. Caches go by this, so that a simulation goes the same way whatever the pool holds.
+    /// The nominal memory size of the buffer. The pool may supply a longer array, which only <see cref="HeldBytes"/> counts. Caches use
+    /// this value so that a simulation is deterministic regardless of the pool's content.
     /// </summary>
     public int Capacity { get; }
 
@@ -61,14 +62,14 @@ public sealed class SharedBuffer : IDisposable
         return buffer;
     }
 
-    /// <summary>Shortens the buffer, for a reader that got less than it asked for. Only before it is shared.</summary>
+    /// <summary>Shortens the buffer after a short read. Call it only before the buffer is shared.</summary>
     public void Truncate(int length)
     {
         Invariant.Check(length >= 0 && length <= Length, "a buffer only shrinks");
         Length = length;
     }
 
-    /// <summary>Takes another reference. False when the buffer was released already, which a racing reader must expect.</summary>
+    /// <summary>Takes another reference. Returns false if the buffer was already released, which a racing reader must handle.</summary>
     public bool TryRetain()
     {
         int seen = Volatile.Read(ref references);
@@ -93,7 +94,7 @@ public sealed class SharedBuffer : IDisposable
         return this;
     }
 
-    /// <summary>Gives up one reference.</summary>
+    /// <summary>Releases one reference.</summary>
     public void Release()
     {
         int left = Interlocked.Decrement(ref references);
@@ -112,6 +113,6 @@ public sealed class SharedBuffer : IDisposable
         BufferPool.OfThisProcess.Return(bytes);
     }
 
-    /// <summary>The same as <see cref="Release"/>, so that <c>using</c> gives up the holder's reference.</summary>
+    /// <summary>Calls <see cref="Release"/>, so that <c>using</c> releases the holder's reference.</summary>
     public void Dispose() => Release();
 }

@@ -1,6 +1,9 @@
 namespace GoQueue.Core.Peers;
 
-/// <summary>Every kind of message between nodes. Numbers are part of the peer protocol and never change meaning. Layouts: docs/internals.</summary>
+/// <summary>
+/// All kinds of messages between nodes. The numbers are part of the peer protocol and never change meaning. The layouts are documented in
+/// docs/internals.
+/// </summary>
 public enum PeerMessageKind : ushort
 {
     None = 0,

@@ -1,6 +1,9 @@
 namespace GoQueue.Core;
 
-/// <summary>Names an entry of long-pending state and orders it: by the first number, then by the second. What they mean is up to the part that keeps the entry.</summary>
+/// <summary>
+/// The key of an entry of long-pending state, ordered by the first number and then by the second. The component that owns the entry defines
+/// their meaning.
+/// </summary>
 public readonly record struct PendingKey(long First, long Second) : IComparable<PendingKey>
 {
     public static readonly PendingKey Lowest = new(long.MinValue, long.MinValue);

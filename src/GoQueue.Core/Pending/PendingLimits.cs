@@ -1,15 +1,18 @@
 namespace GoQueue.Core;
 
-/// <summary>What a part has left behind at one time; good for ever and on any thread.</summary>
-/// <param name="isGone">Whether an entry is left behind, by its key and a limit.</param>
-/// <param name="limit">Of the part.</param>
-/// <param name="before">Higher limits that hold for older seals, because the part went back since: each up to its seal, the oldest first, and so the limits fall.</param>
+/// <summary>An immutable, thread-safe snapshot of the limits that determine which entries of a component are obsolete.</summary>
+/// <param name="isGone">Returns whether an entry is obsolete, given its key and a limit.</param>
+/// <param name="limit">The component's current limit.</param>
+/// <param name="before">
+/// Higher limits that apply to older seals because the component has since moved its limit back. Each applies up to its seal. They are
+/// ordered oldest first, so the limits decrease.
+/// </param>
 public sealed class PendingLimits(Func<PendingKey, PendingKey, bool> isGone, PendingKey limit, params (long Seals, PendingKey Limit)[] before)
 {
-    /// <summary>The limit is not the same for all seals.</summary>
+    /// <summary>Whether different seals have different limits.</summary>
     public bool DifferBySeal => before.Length > 0;
 
-    /// <summary>The limit of what was sealed then.</summary>
+    /// <summary>Returns the limit that applies to the entries of a seal.</summary>
     public PendingKey Of(long seal)
     {
         foreach ((long seals, PendingKey its) in before)

@@ -1,9 +1,12 @@
 namespace GoQueue.Core;
 
-/// <summary>Several sorted runs of entries as one: by rising key, of equal keys only the entry of the newest run. Marks of removal are given too: who reads all runs passes over them.</summary>
+/// <summary>
+/// Merges sorted runs of entries in ascending key order. For equal keys, only the entry of the newest run is returned. Tombstones are also
+/// returned; a caller that reads all runs skips them.
+/// </summary>
 public static class PendingMerge
 {
-    /// <param name="newestFirst">Each by rising key. Read as far as the result is.</param>
+    /// <param name="newestFirst">The runs, each in ascending key order. They are read lazily as the result is enumerated.</param>
     public static IEnumerable<PendingEntry> Of(IReadOnlyList<IEnumerable<PendingEntry>> newestFirst)
     {
         IEnumerator<PendingEntry>[] runs = [.. newestFirst.Select(static run => run.GetEnumerator())];

@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace GoQueue.Core.Records;
 
 /// <summary>
-/// Key of a record in a control batch: version and type, both int16. Types 0 and 1 are Kafka's transaction markers, ours start at
-/// <see cref="FirstOwnType"/>. Readers skip types they do not know.
+/// The key of a record in a control batch: a version and a type, both int16. Types 0 and 1 are Kafka's transaction markers, and GoQueue's
+/// types start at <see cref="FirstOwnType"/>. Readers skip unknown types.
 /// </summary>
 public readonly record struct ControlRecordKey(short Version, short Type)
 {
@@ -12,10 +12,10 @@ public readonly record struct ControlRecordKey(short Version, short Type)
     public const short AbortMarker = 0;
     public const short CommitMarker = 1;
 
-    /// <summary>State records of GoQueue have this type or a higher one.</summary>
+    /// <summary>The lowest type of GoQueue's state records.</summary>
     public const short FirstOwnType = 100;
 
-    /// <summary>Holds all that the state records before it said, so that compaction may drop them.</summary>
+    /// <summary>A snapshot that supersedes all earlier state records, so that compaction may drop them.</summary>
     public const short StateSnapshot = 101;
 
     public void Write(Span<byte> destination)
@@ -24,7 +24,7 @@ public readonly record struct ControlRecordKey(short Version, short Type)
         BinaryPrimitives.WriteInt16BigEndian(destination[2..], Type);
     }
 
-    /// <summary>False when the key is too short. Longer keys are read, as later versions may add to them.</summary>
+    /// <summary>Returns false if the key is too short. Longer keys are accepted, because later versions may extend them.</summary>
     public static bool TryRead(ReadOnlySpan<byte> key, out ControlRecordKey result)
     {
         if (key.Length < Size)

@@ -3,20 +3,21 @@ using System.Buffers.Binary;
 namespace GoQueue.Core.Records;
 
 /// <summary>
-/// A batch that the leader wrote for scheduled messages whose time had come. It names the last of them in its header, so that one write makes them visible and takes them off the schedule
-/// (docs/internals/record-batch.md). The producer id that says so is none, and one that no client may send.
+/// A batch in which the leader delivers delayed messages that are due. Its header identifies the last of them, so that a single write both
+/// makes them visible and removes them from the pending set (docs/internals/record-batch.md). The batch is marked by a reserved producer id
+/// that belongs to no producer and that clients must not send.
 /// </summary>
 public static class DeliveredMessages
 {
-    /// <summary>No message is due later, in ms: far from where adding to it would overflow.</summary>
+    /// <summary>The latest allowed due time in milliseconds. It is small enough that adding to it cannot overflow.</summary>
     public const long LatestDue = long.MaxValue / 4;
 
     /// <summary>-1 means that there is no producer; the offset 0 is one below, and so on.</summary>
     private const long FirstProducerId = -2;
 
-    /// <summary>Makes a batch without producer such a one.</summary>
-    /// <param name="now">Timestamp of every message in it.</param>
-    /// <param name="last">Due time in ms and offset of the last message, in the order of the schedule.</param>
+    /// <summary>Marks a batch that has no producer id as a delivery batch.</summary>
+    /// <param name="now">The timestamp of every message in the batch.</param>
+    /// <param name="last">The due time in milliseconds and the offset of the last message, in delivery order.</param>
     public static void Mark(Span<byte> batch, UnixMillis now, PendingKey last)
     {
         short attributes = (short)(new RecordBatchHeader(batch).Attributes | RecordBatchLayout.LogAppendTimeBit);
@@ -27,7 +28,7 @@ public static class DeliveredMessages
         BinaryPrimitives.WriteUInt32BigEndian(batch[RecordBatchLayout.Crc..], Crc32C.Compute(RecordBatchHeader.CrcCovered(batch)));
     }
 
-    /// <summary>False for every other batch.</summary>
+    /// <summary>Reads the key of the last delivered message. Returns false for any other kind of batch.</summary>
     public static bool TryRead(in RecordBatchHeader header, out PendingKey last)
     {
         long producer = header.ProducerId.Value;

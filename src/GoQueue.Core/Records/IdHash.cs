@@ -1,12 +1,17 @@
 namespace GoQueue.Core.Records;
 
-/// <summary>Stands for a message id where many are remembered. 95 bits: among ten million ids, one of 10^21 new ones is taken for a repeat by mistake.</summary>
+/// <summary>
+/// A 95-bit hash that represents a message id in the deduplication index. With ten million stored ids, about one in 10^21 new ids is
+/// wrongly treated as a duplicate.
+/// </summary>
 public readonly record struct IdHash(uint High, long Low)
 {
-    /// <summary>Of a message without an id. No id gets it.</summary>
+    /// <summary>Marks a message without an id. No id hashes to this value.</summary>
     public static readonly IdHash None;
 
-    /// <summary>Of a record that goes with the next one: it is left out when that is a repeat. No id gets it either.</summary>
+    /// <summary>
+    /// Marks a record that belongs to the next record and is dropped if that record is a duplicate. No id hashes to this value.
+    /// </summary>
     public static readonly IdHash OfNext = new(0, 1);
 
     public bool IsNone => High == 0 && Low == 0;

@@ -1,6 +1,8 @@
 namespace GoQueue.Core.Records;
 
-/// <summary>Priority lane of a batch, attributes bits 8-10. Normal is 0, so that plain producers are normal.</summary>
+/// <summary>
+/// The priority of a batch, stored in attribute bits 8-10. Normal is 0, so that producers that set no priority get normal priority.
+/// </summary>
 public enum PriorityLane : byte
 {
     Normal = 0,

@@ -1,6 +1,8 @@
 namespace GoQueue.Core.Records;
 
-/// <summary>One record of a batch that <see cref="RecordBatchReader"/> opened: views of its bytes, valid as long as the reader.</summary>
+/// <summary>
+/// A record of a batch opened by <see cref="RecordBatchReader"/>. It is a view of the batch's bytes and is valid as long as the reader.
+/// </summary>
 public readonly ref struct Record
 {
     private readonly RecordFrame frame;
@@ -13,10 +15,10 @@ public readonly ref struct Record
         Timestamp = timestamp;
     }
 
-    /// <summary>Position in the partition. Relative to 0 in a batch that no leader has stamped yet.</summary>
+    /// <summary>The offset in the partition. In a batch that no leader has stamped yet, offsets start at 0.</summary>
     public Offset Offset { get; }
 
-    /// <summary>Create time, or the batch's append time where the batch says so.</summary>
+    /// <summary>The create time, or the batch's append time if the batch uses append timestamps.</summary>
     public UnixMillis Timestamp { get; }
 
     /// <summary>Distance from the batch's base offset.</summary>
@@ -24,13 +26,13 @@ public readonly ref struct Record
 
     public bool KeyIsNull => frame.KeyLength < 0;
 
-    /// <summary>Empty when the key is null; ask <see cref="KeyIsNull"/>.</summary>
+    /// <summary>The key. Empty if the key is null; see <see cref="KeyIsNull"/>.</summary>
     public ReadOnlySpan<byte> Key => Raw.Slice(frame.KeyStart, Math.Max(frame.KeyLength, 0));
 
-    /// <summary>A null value under a key is a tombstone: compaction removes the key.</summary>
+    /// <summary>Whether the value is null. A record with a key and a null value is a tombstone, and compaction removes the key.</summary>
     public bool ValueIsNull => frame.ValueLength < 0;
 
-    /// <summary>Empty when the value is null; ask <see cref="ValueIsNull"/>.</summary>
+    /// <summary>The value. Empty if the value is null; see <see cref="ValueIsNull"/>.</summary>
     public ReadOnlySpan<byte> Value => Raw.Slice(frame.ValueStart, Math.Max(frame.ValueLength, 0));
 
     public RecordHeaders Headers => new(Raw[frame.HeadersStart..], frame.HeaderCount);
@@ -43,9 +45,12 @@ public readonly ref struct Record
         return new Record(Raw, without, Offset, Timestamp);
     }
 
-    /// <summary>The record as if it had been written without its last header, when that has this key; else as it is. For <see cref="RecordBatchBuilder.TryAppendCopy"/> and for reading.</summary>
-    /// <param name="key">UTF-8.</param>
-    /// <param name="value">Of that header; empty when there is none.</param>
+    /// <summary>
+    /// Returns the record without its last header if that header has the given key, and otherwise unchanged. The result can be read or
+    /// passed to <see cref="RecordBatchBuilder.TryAppendCopy"/>.
+    /// </summary>
+    /// <param name="key">The header key in UTF-8.</param>
+    /// <param name="value">The value of the removed header, or empty if none was removed.</param>
     public Record WithoutLastHeader(scoped ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value)
     {
         RecordHeaders.Enumerator headers = Headers.GetEnumerator();

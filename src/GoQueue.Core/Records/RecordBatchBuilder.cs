@@ -29,16 +29,16 @@ public sealed class RecordBatchBuilder : IDisposable
     /// <summary>Records appended since the last reset.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Bytes of the batch as it stands, header included, before compression.</summary>
+    /// <summary>The current size of the batch in bytes, including the header, before compression.</summary>
     public int EstimatedSize => bytes.Length;
 
-    /// <summary>Bytes of the array, which a reset keeps.</summary>
+    /// <summary>The size of the underlying array, which is kept across resets.</summary>
     public int Capacity => bytes.Capacity;
 
     /// <summary>Starts an empty batch.</summary>
-    /// <param name="baseTimestamp">What record timestamps are counted from; null takes the first record's.</param>
-    /// <param name="isControl">A batch of state records, never shown to consumers.</param>
-    /// <param name="hasMessageIds">State records among them have ids of messages.</param>
+    /// <param name="baseTimestamp">The base for record timestamps. Null uses the first record's timestamp.</param>
+    /// <param name="isControl">Whether the batch holds state records, which consumers never see.</param>
+    /// <param name="hasMessageIds">Whether state records in the batch carry message ids.</param>
     public void Reset(
         UnixMillis? baseTimestamp = null,
         PriorityLane lane = PriorityLane.Normal,
@@ -63,13 +63,13 @@ public sealed class RecordBatchBuilder : IDisposable
     }
 
     /// <summary>
-    /// Appends a record. False, with nothing changed, when the batch would then exceed <paramref name="maxBatchBytes"/> before compression; on
-    /// an empty builder that means that the record alone is too large.
+    /// Appends a record. Returns false and changes nothing if the batch would exceed <paramref name="maxBatchBytes"/> before compression.
+    /// On an empty builder, false means that the record itself is too large.
     /// </summary>
     /// <param name="timestamp">Create time, 0 or later.</param>
     /// <param name="key">Ignored when <paramref name="keyIsNull"/>.</param>
     /// <param name="value">Ignored when <paramref name="valueIsNull"/>.</param>
-    /// <param name="messageId">By which a repeat of the message is recognised, 1 to <see cref="RecordId.MaxBytes"/> bytes of UTF-8; empty for none.</param>
+    /// <param name="messageId">The id for deduplication, 1 to <see cref="RecordId.MaxBytes"/> bytes of UTF-8, or empty for none.</param>
     public bool TryAppend(
         UnixMillis timestamp,
         ReadOnlySpan<byte> key,
@@ -104,8 +104,11 @@ public sealed class RecordBatchBuilder : IDisposable
         return true;
     }
 
-    /// <summary>Appends a record of another batch with its key, value and headers, one more header behind them, and a timestamp of its own. False as above.</summary>
-    /// <param name="headerKey">UTF-8, as the value; empty for none.</param>
+    /// <summary>
+    /// Appends a copy of a record from another batch, with a new timestamp and one additional header at the end. Returns false and changes
+    /// nothing if the batch would become too large.
+    /// </summary>
+    /// <param name="headerKey">The key of the additional header, or empty for none. The key and the value are UTF-8.</param>
     public bool TryAppendCopy(UnixMillis timestamp, in Record original, ReadOnlySpan<byte> headerKey, ReadOnlySpan<byte> headerValue, int maxBatchBytes)
     {
         long timestampDelta = timestamp.Value - (baseTimestamp ?? timestamp.Value);
@@ -145,7 +148,7 @@ public sealed class RecordBatchBuilder : IDisposable
         return true;
     }
 
-    /// <summary>Records were copied from a batch whose ids are judged: here they are, too.</summary>
+    /// <summary>Marks this batch for deduplication. Call it after copying records from a batch that is so marked.</summary>
     public void KeepMessageIds() => hasMessageIds = true;
 
     /// <summary>Appends a record with a key and a value, neither null, without headers.</summary>
@@ -165,16 +168,22 @@ public sealed class RecordBatchBuilder : IDisposable
     public SharedBuffer Build() => Build(ProducerId.None, -1, -1);
 
     /// <summary>
-    /// The whole batch: base offset 0, leader epoch -1, CRC set. The caller owns the one reference. The builder stays as it is, so the same
-    /// records can be built again under another identity. Records that do not get smaller by compression are left plain.
+    /// Builds the batch with base offset 0, leader epoch -1 and its CRC. The caller owns the single reference. The builder is unchanged, so
+    /// the same records can be built again with another producer id. The records stay uncompressed if compression does not make them
+    /// smaller.
     /// </summary>
-    /// <param name="producerId">Or <see cref="ProducerId.None"/>, then epoch and sequence are -1.</param>
+    /// <param name="producerId">The producer id. With <see cref="ProducerId.None"/>, the epoch and the sequence are -1.</param>
     public SharedBuffer Build(ProducerId producerId, short producerEpoch, int baseSequence) => Build(producerId, producerEpoch, baseSequence, keepsRecords: true);
 
-    /// <summary>As <see cref="Build(ProducerId, short, int)"/>, for the last time, which saves a copy: <see cref="Reset"/> has to follow.</summary>
+    /// <summary>
+    /// Like <see cref="Build(ProducerId, short, int)"/>, but avoids a copy. Call <see cref="Reset"/> before using the builder again.
+    /// </summary>
     public SharedBuffer Finish(ProducerId producerId, short producerEpoch, int baseSequence) => Build(producerId, producerEpoch, baseSequence, keepsRecords: false);
 
-    /// <summary>The batch where it was built, until the next change: not compressed, and without a producer. For many small ones that are copied elsewhere.</summary>
+    /// <summary>
+    /// Builds the batch in the builder's own buffer, uncompressed and without a producer id. The result is valid until the next change. Use
+    /// it for many small batches that are copied elsewhere.
+    /// </summary>
     public ReadOnlySpan<byte> BuildInPlace()
     {
         Invariant.Check(Count > 0, "a batch has a record");

@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace GoQueue.Core.Records;
 
 /// <summary>
-/// Zero-copy view of a record batch header. Reading fields is always memory-safe once the span holds <see cref="RecordBatchLayout.HeaderSize"/>
-/// bytes; nothing is trusted before <c>RecordBatchValidator</c> has looked at the whole batch.
+/// A zero-copy view of a record batch header. Reading fields is memory-safe if the span holds <see cref="RecordBatchLayout.HeaderSize"/>
+/// bytes. The values are untrusted until <c>RecordBatchValidator</c> has validated the whole batch.
 /// </summary>
 public readonly ref struct RecordBatchHeader
 {
@@ -19,7 +19,7 @@ public readonly ref struct RecordBatchHeader
 
     public Offset BaseOffset => new(BinaryPrimitives.ReadInt64BigEndian(bytes[RecordBatchLayout.BaseOffset..]));
 
-    /// <summary>The length field: bytes after it. See <see cref="TotalSize"/>.</summary>
+    /// <summary>The length field, which counts the bytes that follow it. See <see cref="TotalSize"/>.</summary>
     public int BatchLength => BinaryPrimitives.ReadInt32BigEndian(bytes[RecordBatchLayout.BatchLength..]);
 
     /// <summary>Bytes of the whole batch, header included. May be any value before validation, negative included.</summary>
@@ -57,23 +57,23 @@ public readonly ref struct RecordBatchHeader
 
     public bool IsTransactional => (Attributes & RecordBatchLayout.TransactionalBit) != 0;
 
-    /// <summary>True for state records (docs/internals/record-batch.md): never shown to consumers.</summary>
+    /// <summary>Whether the batch holds state records (docs/internals/record-batch.md), which consumers never see.</summary>
     public bool IsControl => (Attributes & RecordBatchLayout.ControlBit) != 0;
 
-    /// <summary>Repeats of its messages are to be recognised by their ids.</summary>
+    /// <summary>Whether the batch's messages are deduplicated by their ids.</summary>
     public bool HasMessageIds => (Attributes & RecordBatchLayout.MessageIdsBit) != 0;
 
     public bool HasLogAppendTime => (Attributes & RecordBatchLayout.LogAppendTimeBit) != 0;
 
     public PriorityLane Lane => (PriorityLane)((Attributes & RecordBatchLayout.LaneMask) >> RecordBatchLayout.LaneShift);
 
-    /// <summary>Some of its records have a <see cref="FairnessKey"/>: who shares messages out has to look at them one by one.</summary>
+    /// <summary>Whether any record has a <see cref="FairnessKey"/>, in which case queue delivery must inspect each record.</summary>
     public bool HasFairnessKeys => (Attributes & RecordBatchLayout.FairnessKeysBit) != 0;
 
     /// <summary>The bytes the CRC covers: attributes to the end of the batch.</summary>
     public static ReadOnlySpan<byte> CrcCovered(ReadOnlySpan<byte> batch) => batch[RecordBatchLayout.Attributes..];
 
-    /// <summary>All records have this timestamp from now on. What the CRC covers changes, so it is computed anew.</summary>
+    /// <summary>Sets the append time, which becomes the timestamp of all records, and recomputes the CRC.</summary>
     public static void StampAppendTime(Span<byte> batch, UnixMillis now)
     {
         short attributes = (short)(new RecordBatchHeader(batch).Attributes | RecordBatchLayout.LogAppendTimeBit);
@@ -82,7 +82,7 @@ public readonly ref struct RecordBatchHeader
         BinaryPrimitives.WriteUInt32BigEndian(batch[RecordBatchLayout.Crc..], Crc32C.Compute(CrcCovered(batch)));
     }
 
-    /// <summary>Makes a batch that nobody has sent yet one of this producer. What the CRC covers changes, so it is computed anew.</summary>
+    /// <summary>Sets the producer fields of a batch that has not been sent yet, and recomputes the CRC.</summary>
     public static void StampProducer(Span<byte> batch, ProducerId producer, short epoch, int baseSequence)
     {
         BinaryPrimitives.WriteInt64BigEndian(batch[RecordBatchLayout.ProducerId..], producer.Value);
@@ -91,7 +91,7 @@ public readonly ref struct RecordBatchHeader
         BinaryPrimitives.WriteUInt32BigEndian(batch[RecordBatchLayout.Crc..], Crc32C.Compute(CrcCovered(batch)));
     }
 
-    /// <summary>Stamps the fields the leader owns. They stand before the CRC-covered part, so the CRC stays right.</summary>
+    /// <summary>Sets the fields that the leader assigns. They precede the part that the CRC covers, so the CRC stays valid.</summary>
     public static void Stamp(Span<byte> batch, Offset baseOffset, LeaderEpoch epoch)
     {
         BinaryPrimitives.WriteInt64BigEndian(batch[RecordBatchLayout.BaseOffset..], baseOffset.Value);

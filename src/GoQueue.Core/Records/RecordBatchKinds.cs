@@ -1,10 +1,10 @@
 namespace GoQueue.Core.Records;
 
-/// <summary>Kinds of batches a caller accepts beside plain data.</summary>
+/// <summary>The kinds of batches that a caller accepts in addition to plain data.</summary>
 [Flags]
 public enum RecordBatchKinds
 {
-    /// <summary>Data batches outside transactions: all that a plain client may send.</summary>
+    /// <summary>Non-transactional data batches, the only kind that an ordinary client may send.</summary>
     Data = 0,
 
     /// <summary>Batches with the transactional bit.</summary>

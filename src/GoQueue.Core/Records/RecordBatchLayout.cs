@@ -30,12 +30,12 @@ public static class RecordBatchLayout
     public const int LaneShift = 8;
     public const short LaneMask = 0x0700;
 
-    /// <summary>Records of the batch have message ids that are to be judged; see <see cref="RecordId"/>.</summary>
+    /// <summary>The batch's records have message ids that must be deduplicated; see <see cref="RecordId"/>.</summary>
     public const short MessageIdsBit = 0x0800;
 
     /// <summary>Records of the batch have fairness keys; see <see cref="FairnessKey"/>.</summary>
     public const short FairnessKeysBit = 0x1000;
 
-    /// <summary>Bits that must be zero: 6 and 7 (not ours) and 13 to 15 (unused).</summary>
+    /// <summary>Bits that must be zero: 6 and 7 (not used by GoQueue) and 13 to 15 (unassigned).</summary>
     public const ushort ReservedMask = 0xE0C0;
 }

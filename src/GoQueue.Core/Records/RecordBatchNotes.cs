@@ -2,12 +2,15 @@ using System.Buffers.Binary;
 
 namespace GoQueue.Core.Records;
 
-/// <summary>Writes a batch again with one more header on some of its records, as the leader does with messages that its topic only warns about.</summary>
+/// <summary>
+/// Rewrites a batch with an additional header on some records. The leader uses it to mark invalid messages in a topic whose schema
+/// validation is set to warn.
+/// </summary>
 public static class RecordBatchNotes
 {
-    /// <summary>Null when the batch would become too large for it.</summary>
-    /// <param name="notes">The value of the header, by the place of the record.</param>
-    /// <param name="key">UTF-8, as the values.</param>
+    /// <summary>Returns the rewritten batch, or null if it would be too large.</summary>
+    /// <param name="notes">The header values, by record index.</param>
+    /// <param name="key">The header key. The key and the values are UTF-8.</param>
     public static SharedBuffer? Add(ReadOnlySpan<byte> batch, IReadOnlyDictionary<int, byte[]> notes, ReadOnlySpan<byte> key, int maxBatchBytes)
     {
         RecordBatchHeader original = new(batch);

@@ -1,12 +1,12 @@
 namespace GoQueue.Core.Records;
 
-/// <content>The walk that every follower does over every batch with message ids. It makes no <see cref="Record"/>, which is half of the work.</content>
+/// <content>Followers scan every batch with message ids. The scan creates no <see cref="Record"/>, which halves the work.</content>
 public readonly ref partial struct RecordBatchReader
 {
-    /// <summary>In the place of a walk over the records. The reader is to be disposed after it.</summary>
+    /// <summary>Enumerates the message ids instead of the records. Dispose the reader afterwards.</summary>
     public IdEnumerator Ids() => new(this);
 
-    /// <summary>Walks the records that have an id, in offset order, as far as <see cref="Enumerator"/> does.</summary>
+    /// <summary>Enumerates the records that have an id, in offset order. It stops where <see cref="Enumerator"/> would stop.</summary>
     public ref struct IdEnumerator
     {
         private readonly RecordBatchHeader header;

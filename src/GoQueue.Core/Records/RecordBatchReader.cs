@@ -7,16 +7,16 @@ namespace GoQueue.Core.Records;
 /// Decodes the records of one batch:
 /// <code>
 /// using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out Error? error);
-/// if (error is { } refused) { return refused; }
+/// if (error is { } failure) { return failure; }
 /// foreach (Record record in reader) { ... }
 /// </code>
-/// <see cref="Open"/> inflates the records if they are compressed and checks all of them, so that the walk itself cannot fail half way.
-/// A refused batch reads as empty. Nothing is allocated for plain batches.
+/// <see cref="Open"/> decompresses the records if necessary and validates all of them, so enumeration cannot fail partway.
+/// A rejected batch reads as empty. Uncompressed batches need no allocation.
 /// </summary>
 /// <remarks>
 /// Records are views of the batch's bytes, or of a pooled buffer that the reader owns when the batch is compressed. Disposing the reader or
-/// ending a <c>foreach</c> over it gives that buffer back, so a reader is walked once. The CRC is not checked here: whoever took the batch
-/// from a disk or a socket has validated it.
+/// ending a <c>foreach</c> over it releases that buffer, so a reader can be enumerated only once. The reader does not check the CRC. The
+/// code that read the batch from a disk or a socket must have validated it.
 /// </remarks>
 public readonly ref partial struct RecordBatchReader
 {
@@ -38,16 +38,19 @@ public readonly ref partial struct RecordBatchReader
         this.inflated = inflated;
     }
 
-    /// <summary>Header of the batch; only to be read when the batch was not refused.</summary>
+    /// <summary>The batch header. Read it only if the batch was not rejected.</summary>
     public RecordBatchHeader Header { get; }
 
-    /// <summary>Bytes of the records after inflating.</summary>
+    /// <summary>The size of the records after decompression.</summary>
     public int RecordBytes => records.Length;
 
-    /// <summary>Opens a batch. Codes: CorruptBatch, UnsupportedBatchVersion, UnsupportedCompression, DecompressionTooLarge.</summary>
+    /// <summary>Opens a batch. Error codes: CorruptBatch, UnsupportedBatchVersion, UnsupportedCompression, DecompressionTooLarge.</summary>
     public static RecordBatchReader Open(ReadOnlySpan<byte> batch, RecordReadLimits limits, out Error? error) => OpenWith(batch, limits, checksRecords: true, out error);
 
-    /// <summary>Opens a batch whose records were checked when it came in. They are parsed once, by the walk, which ends at one that is bad all the same.</summary>
+    /// <summary>
+    /// Opens a batch whose records were validated on arrival. The records are parsed only once, during enumeration, which stops at a
+    /// malformed record.
+    /// </summary>
     public static RecordBatchReader OpenStored(ReadOnlySpan<byte> batch) => OpenWith(batch, RecordReadLimits.Default, checksRecords: false, out _);
 
     private static RecordBatchReader OpenWith(ReadOnlySpan<byte> batch, RecordReadLimits limits, bool checksRecords, out Error? error)
@@ -85,12 +88,13 @@ public readonly ref partial struct RecordBatchReader
     }
 
     /// <summary>
-    /// One record of a plain batch without gaps that has passed <see cref="RecordBatchValidator.ValidateRecords(ReadOnlySpan{byte}, RecordReadLimits)"/>: of those before it only the length is
-    /// looked at.
+    /// Returns one record of an uncompressed batch without offset gaps that has passed
+    /// <see cref="RecordBatchValidator.ValidateRecords(ReadOnlySpan{byte}, RecordReadLimits)"/>. Only the lengths of the preceding records
+    /// are read.
     /// </summary>
     public static Record RecordAt(ReadOnlySpan<byte> batch, int index) => RecordAt(batch, index, default);
 
-    /// <param name="places">Of this batch.</param>
+    /// <param name="places">The record positions captured from this batch.</param>
     /// <inheritdoc cref="RecordAt(ReadOnlySpan{byte}, int)"/>
     public static Record RecordAt(ReadOnlySpan<byte> batch, int index, scoped in RecordPlaces places)
     {
@@ -170,7 +174,7 @@ public readonly ref partial struct RecordBatchReader
         }
     }
 
-    /// <summary>Walks the records in offset order.</summary>
+    /// <summary>Enumerates the records in offset order.</summary>
     public ref struct Enumerator
     {
         private readonly RecordBatchReader reader;

@@ -3,10 +3,10 @@ using GoQueue.Core.Records.Compression;
 namespace GoQueue.Core.Records;
 
 /// <summary>
-/// Writes a batch again with some of its records left out, as compaction does: <see cref="Begin"/>, <see cref="Keep"/> for each record that stays, in order, then
-/// <see cref="Build"/>. Offsets, producer fields, lane, kind, codec and leader epoch stay as they were, so positions, dedup and fencing
-/// are undisturbed; a batch may end up with no record at all and still hold its offsets and its producer's last sequence. Reusable, not
-/// thread-safe; the owner disposes it.
+/// Rewrites a batch without some of its records, for compaction. Call <see cref="Begin"/>, then <see cref="Keep"/> for each retained record
+/// in order, then <see cref="Build"/>. The offsets, producer fields, priority, kind, codec and leader epoch are preserved, so positions,
+/// deduplication and fencing are unaffected. A batch with no records left still holds its offsets and its producer's last sequence number.
+/// Reusable but not thread-safe. The owner must dispose it.
 /// </summary>
 public sealed class RecordBatchRewriter : IDisposable
 {
@@ -18,7 +18,7 @@ public sealed class RecordBatchRewriter : IDisposable
     /// <summary>Records kept so far.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Starts the new form of a batch that passed <see cref="RecordBatchValidator.ValidateStored"/>.</summary>
+    /// <summary>Starts rewriting a batch that passed <see cref="RecordBatchValidator.ValidateStored"/>.</summary>
     public void Begin(ReadOnlySpan<byte> original)
     {
         original[..RecordBatchLayout.HeaderSize].CopyTo(originalHeader);
@@ -29,7 +29,7 @@ public sealed class RecordBatchRewriter : IDisposable
         maxTimestamp = long.MinValue;
     }
 
-    /// <summary>Keeps a record of the batch that was begun.</summary>
+    /// <summary>Keeps a record of the current batch.</summary>
     public void Keep(in Record record)
     {
         Invariant.Check(record.OffsetDelta > lastDelta, "records are kept in their order", lastDelta + 1, record.OffsetDelta);
@@ -39,7 +39,10 @@ public sealed class RecordBatchRewriter : IDisposable
         Count++;
     }
 
-    /// <summary>The new batch; the caller owns the one reference. Its max timestamp is that of the records kept, or the original one when none are.</summary>
+    /// <summary>
+    /// Builds the new batch, whose single reference the caller owns. Its maximum timestamp is that of the retained records, or the original
+    /// value if there are none.
+    /// </summary>
     public SharedBuffer Build()
     {
         RecordBatchHeader original = new(originalHeader);

@@ -1,9 +1,9 @@
 namespace GoQueue.Core.Records;
 
 /// <summary>
-/// Cuts a run of batches, one after the other as logs and fetch responses hold them, into batches:
-/// <c>foreach (ReadOnlySpan&lt;byte&gt; batch in new RecordBatchSequence(bytes))</c>. Looks only at the length fields; whether a batch is sound
-/// says <see cref="RecordBatchValidator"/>. Stops where no whole batch begins; <see cref="Rest"/> is then what was left.
+/// Splits concatenated batches, as found in logs and fetch responses: <c>foreach (ReadOnlySpan&lt;byte&gt; batch in new
+/// RecordBatchSequence(bytes))</c>. It reads only the length fields; use <see cref="RecordBatchValidator"/> to validate a batch.
+/// Enumeration stops when no whole batch remains, and <see cref="Rest"/> then holds the remaining bytes.
 /// </summary>
 public ref struct RecordBatchSequence
 {
@@ -14,7 +14,9 @@ public ref struct RecordBatchSequence
 
     public ReadOnlySpan<byte> Current { get; private set; }
 
-    /// <summary>Bytes after the current batch. Not empty at the end of the walk: the run ends within a batch or is damaged.</summary>
+    /// <summary>
+    /// The bytes after the current batch. If it is not empty when the enumeration ends, the input is truncated or corrupt.
+    /// </summary>
     public ReadOnlySpan<byte> Rest { get; private set; }
 
     public readonly RecordBatchSequence GetEnumerator() => this;

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace GoQueue.Core.Records;
 
-/// <summary>A header to be written into a record. Keys may repeat; readers that want one value take the last.</summary>
+/// <summary>A header to write into a record. Keys may repeat; readers that need one value use the last.</summary>
 /// <param name="Key">Encoded as UTF-8; never null.</param>
 /// <param name="Value">Any bytes; ignored when <paramref name="ValueIsNull"/>.</param>
 /// <param name="ValueIsNull">True for a header without a value, which differs from an empty one.</param>

@@ -1,6 +1,6 @@
 namespace GoQueue.Core.Records;
 
-/// <summary>One header of a record that was read: views of the batch's bytes.</summary>
+/// <summary>A header of a decoded record, as a view of the batch's bytes.</summary>
 public readonly ref struct RecordHeaderView
 {
     internal RecordHeaderView(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool valueIsNull)

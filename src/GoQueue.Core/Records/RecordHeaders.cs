@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace GoQueue.Core.Records;
 
-/// <summary>The headers of a record that <see cref="RecordBatchReader"/> gave out: a view, valid as long as the reader.</summary>
+/// <summary>The headers of a record from <see cref="RecordBatchReader"/>. This view is valid as long as the reader.</summary>
 public readonly ref struct RecordHeaders
 {
     private readonly ReadOnlySpan<byte> bytes;
@@ -17,7 +17,7 @@ public readonly ref struct RecordHeaders
 
     public Enumerator GetEnumerator() => new(bytes, Count);
 
-    /// <summary>The last header of this key, as Kafka's readers choose. False when there is none.</summary>
+    /// <summary>Finds the last header with the given key, as Kafka clients do. Returns false if there is none.</summary>
     /// <param name="key">UTF-8, compared byte by byte.</param>
     public bool TryGetLast(ReadOnlySpan<byte> key, out RecordHeaderView header)
     {
@@ -51,7 +51,9 @@ public readonly ref struct RecordHeaders
         return true;
     }
 
-    /// <summary>Walks the headers. The record was checked when its batch was opened, so a malformed one here is a broken rule of ours.</summary>
+    /// <summary>
+    /// Enumerates the headers. The record was validated when its batch was opened, so a malformed header here is an invariant violation.
+    /// </summary>
     public ref struct Enumerator
     {
         private ReadOnlySpan<byte> rest;

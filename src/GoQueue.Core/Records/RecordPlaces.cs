@@ -2,7 +2,10 @@ using System.Runtime.CompilerServices;
 
 namespace GoQueue.Core.Records;
 
-/// <summary>Where some records of a plain batch begin, noted while its bytes are at hand: each record that is stepped over later may have to come from the memory of the machine.</summary>
+/// <summary>
+/// The start positions of some records in an uncompressed batch, captured while the batch is in the CPU cache. Skipping over records later
+/// could cost one cache miss per record.
+/// </summary>
 public struct RecordPlaces
 {
     private const int Count = 16;

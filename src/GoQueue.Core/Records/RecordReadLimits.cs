@@ -1,11 +1,12 @@
 namespace GoQueue.Core.Records;
 
-/// <summary>What a reader of records accepts at most.</summary>
+/// <summary>Limits for decoding records.</summary>
 /// <param name="MaxDecompressedBytes">
-/// Bytes that the records of one batch may inflate to, checked while inflating. The memory a hostile batch can take is this and no more.
+/// The maximum decompressed size of one batch's records, enforced during decompression. It bounds the memory that a malicious batch can
+/// use.
 /// </param>
 public readonly record struct RecordReadLimits(int MaxDecompressedBytes)
 {
-    /// <summary>64 MiB: far above what a batch of the default size inflates to in earnest.</summary>
+    /// <summary>64 MiB, far above the decompressed size of a realistic batch of the default size.</summary>
     public static readonly RecordReadLimits Default = new(64 << 20);
 }

@@ -3,8 +3,8 @@ using System.Buffers.Text;
 namespace GoQueue.Core.Records;
 
 /// <summary>
-/// Time to live of a record: the header <c>goqueue-ttl-ms</c> holds decimal milliseconds counted from the record's timestamp. Whoever decodes
-/// records for a consumer leaves expired ones out; the log itself keeps them until retention or compaction.
+/// The time to live (TTL) of a record. The header <c>goqueue-ttl-ms</c> holds decimal milliseconds, counted from the record's timestamp.
+/// Code that decodes records for a consumer skips expired ones. The log keeps them until retention or compaction removes them.
 /// </summary>
 public static class RecordTtl
 {
@@ -12,8 +12,8 @@ public static class RecordTtl
     public const string HeaderName = "goqueue-ttl-ms";
 
     /// <summary>
-    /// What a consumer gets of the record: itself while it lives, then nothing (false). In a compacted topic an expired record with a key is shown as the tombstone
-    /// of that key: an older value may still stand before it, and must not count again.
+    /// Returns the record as a consumer should see it, or false if it has expired. In a compacted topic, an expired record with a key
+    /// appears as a tombstone, so that an older value of the key that is still in the log does not take effect again.
     /// </summary>
     public static bool TryShow(Record record, UnixMillis now, bool isCompacted, out Record shown)
     {
@@ -23,7 +23,9 @@ public static class RecordTtl
         return !isExpired || isTombstone;
     }
 
-    /// <summary>True when the record has lived its time. A value that is not a decimal number of 0 or more is ignored. Allocates nothing.</summary>
+    /// <summary>
+    /// Returns true if the record's TTL has expired. A TTL that is not a non-negative decimal number is ignored. Does not allocate.
+    /// </summary>
     public static bool IsExpired(in Record record, UnixMillis now)
     {
         return TryGet(record, out long ttlMillis)

@@ -4,7 +4,8 @@ using System.Globalization;
 namespace GoQueue.Core.Records;
 
 /// <summary>
-/// What the header <c>traceparent</c> of a message says (W3C Trace Context): who made the message, as a span of a trace. The broker reads it and never writes it (docs/rules.md W1, W4).
+/// The content of a message's <c>traceparent</c> header (W3C Trace Context), which identifies the span that produced the message. The
+/// broker reads the header and never writes it (docs/rules.md W1, W4).
 /// </summary>
 /// <param name="TraceId">Not 0.</param>
 /// <param name="SpanId">Not 0.</param>
@@ -24,7 +25,8 @@ public readonly record struct TraceContext(UInt128 TraceId, ulong SpanId, byte F
     public string TraceIdText => TraceId.ToString("x32", CultureInfo.InvariantCulture);
 
     /// <summary>
-    /// False for a header that is to be ignored: zero ids, upper case, version ff, another length. A later version may have more behind a dash; of its flags only the first is known.
+    /// Returns false for a header that must be ignored: zero ids, upper-case digits, version ff or a wrong length. A later version may have
+    /// additional fields after a dash, and only the first of its flags is interpreted.
     /// </summary>
     public static bool TryParse(ReadOnlySpan<byte> text, out TraceContext context)
     {
@@ -50,7 +52,7 @@ public readonly record struct TraceContext(UInt128 TraceId, ulong SpanId, byte F
         return context.TraceId != UInt128.Zero && context.SpanId != 0;
     }
 
-    /// <summary>As the header has it.</summary>
+    /// <summary>Formats the context as a header value.</summary>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"00-{TraceId:x32}-{SpanId:x16}-{Flags:x2}");
 
     private static bool IsHex(ReadOnlySpan<byte> text) => !text.ContainsAnyExcept(Digits);

@@ -4,16 +4,17 @@ using System.Runtime.CompilerServices;
 namespace GoQueue.Core.Records;
 
 /// <summary>
-/// Zig-zag variable-length integers, as record fields use them: seven bits a byte, lowest first, the high bit says that more follow;
-/// small numbers of either sign are short. Reading never goes beyond five bytes (32 bits) or ten bytes (64 bits).
+/// Zigzag variable-length integers, as used in record fields. Each byte holds seven bits, least significant first, and its high bit
+/// indicates that more bytes follow. Small numbers of either sign have short encodings. A read consumes at most five bytes (32 bits) or ten
+/// bytes (64 bits).
 /// </summary>
-/// <remarks>Longer encodings than needed are read, as Kafka's readers do, as long as the value fits.</remarks>
+/// <remarks>Like Kafka's readers, this class accepts overlong encodings if the value fits.</remarks>
 public static class Varint
 {
-    /// <summary>Most bytes a 32-bit value takes.</summary>
+    /// <summary>The maximum encoded size of a 32-bit value.</summary>
     public const int MaxIntBytes = 5;
 
-    /// <summary>Most bytes a 64-bit value takes.</summary>
+    /// <summary>The maximum encoded size of a 64-bit value.</summary>
     public const int MaxLongBytes = 10;
 
     /// <summary>Bytes that <see cref="Write(Span{byte}, int)"/> will use, 1 to 5.</summary>
@@ -30,7 +31,7 @@ public static class Varint
     /// <param name="destination">At least <see cref="SizeOf(long)"/> bytes.</param>
     public static int Write(Span<byte> destination, long value) => WriteUnsigned(destination, ZigZag(value));
 
-    /// <summary>Reads a 32-bit value. False when the bytes end within it or it has more than 32 bits; then nothing is consumed.</summary>
+    /// <summary>Reads a 32-bit value. Returns false and consumes nothing if the input is truncated or the value exceeds 32 bits.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static bool TryRead(ReadOnlySpan<byte> source, out int value, out int consumed)
     {
@@ -73,7 +74,7 @@ public static class Varint
         return false;
     }
 
-    /// <summary>Reads a 64-bit value. False when the bytes end within it or it has more than 64 bits; then nothing is consumed.</summary>
+    /// <summary>Reads a 64-bit value. Returns false and consumes nothing if the input is truncated or the value exceeds 64 bits.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static bool TryRead(ReadOnlySpan<byte> source, out long value, out int consumed)
     {

@@ -1,8 +1,10 @@
 namespace GoQueue.Core.Scheduling;
 
-/// <summary>Something that owns state and works on it one turn at a time.</summary>
+/// <summary>An object that owns state and processes its work in sequential turns.</summary>
 public interface ITurn
 {
-    /// <summary>Does what is waiting; may block on the disk. Never called twice at once for one object. Must not throw.</summary>
+    /// <summary>
+    /// Processes the pending work, and may block on disk I/O. It is never called concurrently for one object, and must not throw.
+    /// </summary>
     void RunTurn();
 }

@@ -1,8 +1,8 @@
 namespace GoQueue.Core.Scheduling;
 
 /// <summary>
-/// Runs turns. The object asks for a turn when it has work and none is asked for yet; the scheduler gives every asked turn once, in about
-/// the order asked. Dedicated threads in a server, one deterministic queue in the simulator.
+/// Runs turns. An object requests a turn when it has work and no request is pending. The scheduler runs each requested turn once, in
+/// approximately the order requested. The server uses dedicated threads, and the simulator uses one deterministic queue.
 /// </summary>
 public interface ITurnScheduler
 {

@@ -2,12 +2,12 @@
 
 namespace GoQueue.Core.Scheduling;
 
-/// <summary>Waiting on a task no longer than somebody cares. Only the waiting ends early; the task goes on.</summary>
+/// <summary>Waits for tasks with a timeout or cancellation. Only the wait ends early; the task keeps running.</summary>
 /// <remarks>
-/// Takes the place of <see cref="Task.WaitAsync(CancellationToken)"/>, <see cref="Task.WhenAny(Task, Task)"/> and Task.WhenAll in rings 0-2. They listen to the task directly, and a source made with
-/// RunContinuationsAsynchronously tells such a listener on the thread pool, past the synchronization context of whoever waits: under the
-/// simulator the moment of the wake-up would be the operating system's choice. Here an ordinary await listens to the task, and that resumes
-/// where its context says.
+/// Replaces <see cref="Task.WaitAsync(CancellationToken)"/>, <see cref="Task.WhenAny(Task, Task)"/> and Task.WhenAll in rings 0-2. Those
+/// methods attach a continuation directly to the task. A source created with RunContinuationsAsynchronously runs such a continuation on the
+/// thread pool, bypassing the waiter's synchronization context. In the simulator, the operating system would then decide when the waiter
+/// resumes. These methods use an ordinary await, which resumes on the captured context.
 /// </remarks>
 public static class TaskWaiting
 {
@@ -22,17 +22,20 @@ public static class TaskWaiting
     public static Task<T> UnlessCancelledAsync<T>(this Task<T> task, CancellationToken cancellationToken) =>
         task.IsCompleted || !cancellationToken.CanBeCanceled ? task : ResumedAsync(task).WaitAsync(cancellationToken);
 
-    /// <exception cref="TimeoutException">The time was over first.</exception>
+    /// <exception cref="TimeoutException">The timeout expired first.</exception>
     /// <exception cref="OperationCanceledException">The token was cancelled first.</exception>
     public static Task WithinAsync(this Task task, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken) =>
         task.IsCompleted ? task : ResumedAsync(task).WaitAsync(AtLeast(timeout), time, cancellationToken);
 
-    /// <exception cref="TimeoutException">The time was over first.</exception>
+    /// <exception cref="TimeoutException">The timeout expired first.</exception>
     /// <exception cref="OperationCanceledException">The token was cancelled first.</exception>
     public static Task<T> WithinAsync<T>(this Task<T> task, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken) =>
         task.IsCompleted ? task : ResumedAsync(task).WaitAsync(AtLeast(timeout), time, cancellationToken);
 
-    /// <summary>Returns when the source completes. Completes it when the time is over or the token is cancelled: for waits that end like that as a rule, because an exception costs more than they do.</summary>
+    /// <summary>
+    /// Waits for the source, and completes it when the timeout expires or the token is cancelled. Use it for waits that usually end that
+    /// way, where an exception would cost more than the wait.
+    /// </summary>
     public static async Task CompletedAsync(this TaskCompletionSource source, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
     {
         if (timeout <= TimeSpan.Zero)
@@ -45,10 +48,12 @@ public static class TaskWaiting
         await source.Task;
     }
 
-    /// <summary>Completes with the first of the two that does. Does not fail with it: the caller looks at what is completed.</summary>
+    /// <summary>Completes when either task completes. It does not propagate a failure; the caller inspects the completed task.</summary>
     public static Task EitherAsync(Task one, Task other) => Task.WhenAny(ResumedAsync(one), ResumedAsync(other));
 
-    /// <summary>Completes when all of them did. Fails with the first failure in their order, but not before the last has ended.</summary>
+    /// <summary>
+    /// Completes when all tasks have completed. It then throws the first failure in the order of the tasks, if there is one.
+    /// </summary>
     public static Task AllAsync(IEnumerable<Task> tasks)
     {
         Task[] started = [.. tasks]; // starts them, before any is waited for

@@ -1,10 +1,12 @@
 namespace GoQueue.Core.Scheduling;
 
 /// <summary>
-/// A few dedicated threads that give turns to the owners of logs. They block in writes and flushes, which is why they are not the thread
-/// pool's (docs/rules.md, performance rule 10); several of them let flushes of different files overlap.
+/// A small set of dedicated threads that run the turns of log owners. They block on writes and fsync, so they are separate from the thread
+/// pool (docs/rules.md, performance rule 10). Multiple threads let fsync calls on different files overlap.
 /// </summary>
-/// <remarks>The thread that fell idle last is the first to get work: what it has in its caches is used again, and threads that are hardly ever needed take hardly any memory.</remarks>
+/// <remarks>
+/// The most recently idle thread gets work first. This reuses its CPU caches, and rarely used threads take little memory.
+/// </remarks>
 public sealed class TurnThreads : ITurnScheduler, IDisposable
 {
     private readonly Lock gate = new();
@@ -13,7 +15,7 @@ public sealed class TurnThreads : ITurnScheduler, IDisposable
     private readonly Thread[] threads;
     private bool stopping;
 
-    /// <param name="name">Of the threads, for people with a debugger; each gets a number behind it.</param>
+    /// <param name="name">The thread name shown in a debugger. Each thread's number is appended.</param>
     /// <param name="threadCount">1 to 64. One thread runs the turns in the order asked.</param>
     public TurnThreads(string name, int threadCount)
     {
@@ -42,7 +44,7 @@ public sealed class TurnThreads : ITurnScheduler, IDisposable
         free?.Give(turn);
     }
 
-    /// <summary>Waits until the turn that each thread is in has ended. Turns still waiting are dropped: close their owners first.</summary>
+    /// <summary>Waits for the running turns to finish. Queued turns are dropped, so close their owners first.</summary>
     public void Dispose()
     {
         lock (gate)

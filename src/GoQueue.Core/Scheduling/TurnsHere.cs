@@ -1,6 +1,9 @@
 namespace GoQueue.Core.Scheduling;
 
-/// <summary>Gives turns on the thread that asks for them, which may block: for rounds over thousands of idle owners, where waking a thread for each would cost more than the turns.</summary>
+/// <summary>
+/// Runs turns on the calling thread, which may block. Use it for passes over thousands of idle owners, where waking a thread for each would
+/// cost more than the turns themselves.
+/// </summary>
 public sealed class TurnsHere : ITurnScheduler
 {
     public static readonly TurnsHere Instance = new();

@@ -1,19 +1,21 @@
 namespace GoQueue.Core;
 
-/// <summary>What a new version of a subject must have in common with earlier ones (S1). Numbers stand in the metadata log.</summary>
+/// <summary>
+/// How a new version of a subject must be compatible with earlier versions (S1). The numbers are stored in the metadata log.
+/// </summary>
 public enum CompatibilityLevel
 {
     None = 1,
 
-    /// <summary>The new schema reads what was written with the latest one.</summary>
+    /// <summary>The new schema can read data written with the latest schema.</summary>
     Backward = 2,
     BackwardTransitive = 3,
 
-    /// <summary>The latest schema reads what is written with the new one.</summary>
+    /// <summary>The latest schema can read data written with the new schema.</summary>
     Forward = 4,
     ForwardTransitive = 5,
 
-    /// <summary>Both.</summary>
+    /// <summary>Both backward and forward compatible.</summary>
     Full = 6,
     FullTransitive = 7,
 }

@@ -1,6 +1,6 @@
 namespace GoQueue.Core;
 
-/// <summary>How clients of schema registries write types and levels.</summary>
+/// <summary>The names that schema registry clients use for schema types and compatibility levels.</summary>
 public static class SchemaNames
 {
     private static readonly (CompatibilityLevel Level, string Name)[] Levels =
@@ -14,14 +14,14 @@ public static class SchemaNames
         (CompatibilityLevel.FullTransitive, "FULL_TRANSITIVE"),
     ];
 
-    /// <summary>All levels, for messages.</summary>
+    /// <summary>The names of all levels, for error messages.</summary>
     public static string AllLevels { get; } = string.Join(", ", Levels.Select(static level => level.Name));
 
     public static string Of(SchemaType type) => type.ToString().ToUpperInvariant();
 
     public static string Of(CompatibilityLevel level) => Array.Find(Levels, known => known.Level == level).Name;
 
-    /// <summary>Null for a name that there is not.</summary>
+    /// <summary>Parses a schema type, or returns null for an unknown name.</summary>
     public static SchemaType? ParseType(string name) => name.ToUpperInvariant() switch
     {
         "AVRO" => SchemaType.Avro,
@@ -30,7 +30,7 @@ public static class SchemaNames
         _ => null,
     };
 
-    /// <summary>Null for a name that there is not.</summary>
+    /// <summary>Parses a schema type, or returns null for an unknown name.</summary>
     public static CompatibilityLevel? ParseLevel(string name) =>
         Array.Find(Levels, known => known.Name.Equals(name, StringComparison.OrdinalIgnoreCase)) is { Name: not null } found ? found.Level : null;
 }

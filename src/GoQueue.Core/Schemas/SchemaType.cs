@@ -1,6 +1,6 @@
 namespace GoQueue.Core;
 
-/// <summary>The language a schema is written in. Numbers stand in the metadata log.</summary>
+/// <summary>The language of a schema. The numbers are stored in the metadata log.</summary>
 public enum SchemaType
 {
     Avro = 1,

@@ -2,16 +2,16 @@ using Snappier;
 
 namespace GoQueue.Core.Records.Compression;
 
-/// <summary>Raw Snappy blocks, for files of our own.</summary>
+/// <summary>Raw Snappy blocks, used in GoQueue's own files.</summary>
 public static class SnappyBlock
 {
-    /// <summary>So long the result may be at most.</summary>
+    /// <summary>Returns the maximum compressed length.</summary>
     public static int MaxLength(int sourceBytes) => Snappy.GetMaxCompressedLength(sourceBytes);
 
-    /// <summary>The length of the result.</summary>
+    /// <summary>Compresses the source and returns the compressed length.</summary>
     public static int Compress(ReadOnlySpan<byte> source, Span<byte> target) => Snappy.Compress(source, target);
 
-    /// <summary>Null when these bytes are no such block.</summary>
+    /// <summary>Decompresses a block, or returns null if it is invalid.</summary>
     public static byte[]? Inflate(ReadOnlySpan<byte> block)
     {
         if (!SnappyCodec.TryReadLength(block, out int length))
