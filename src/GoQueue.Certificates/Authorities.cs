@@ -59,14 +59,14 @@ public sealed class Authorities
             DateTimeOffset begins = new(certificate.NotBefore);
             DateTimeOffset ends = new(certificate.NotAfter);
             return now > ends ? $"{who} expired at {Text(ends)}: renew it"
-                : now < begins ? $"{who} is valid from {Text(begins)} only: check the clocks, this one says {Text(now)}"
-                : $"{who} comes with an authority that is expired or not valid yet: renew that";
+                : now < begins ? $"{who} is not valid before {Text(begins)}: check the clocks; this machine's time is {Text(now)}"
+                : $"{who} has a CA certificate that is expired or not yet valid: renew the CA certificate";
         }
 
         return (all & (X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain)) != 0
-            ? $"{who} does not lead to a trusted authority; it was issued by '{certificate.Issuer}': trust that authority, or put the certificates between the two behind the certificate in its file"
-            : (all & X509ChainStatusFlags.NotValidForUsage) != 0 ? $"{who} is not meant for this use: request one whose extended key usage allows it"
-            : $"{who} is refused: {string.Join("; ", found.Select(static status => status.StatusInformation.Trim()).Distinct(StringComparer.Ordinal))}";
+            ? $"{who} does not chain to a trusted CA; it was issued by '{certificate.Issuer}': trust that CA, or append the intermediate certificates to the certificate file"
+            : (all & X509ChainStatusFlags.NotValidForUsage) != 0 ? $"{who} is not valid for this usage: request one whose extended key usage allows it"
+            : $"{who} was rejected: {string.Join("; ", found.Select(static status => status.StatusInformation.Trim()).Distinct(StringComparer.Ordinal))}";
     }
 
     private static string Text(DateTimeOffset time) => time.ToUniversalTime().ToString("u", CultureInfo.InvariantCulture);

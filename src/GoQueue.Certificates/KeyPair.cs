@@ -36,7 +36,7 @@ public sealed class KeyPair
         return all.Select(one => Join(one, own)).FirstOrDefault(static joined => joined is not null) is { } found
             ? new KeyPair(Usable(found), all)
             : throw new CertificateException(
-                $"the key in {(key ?? certificate).Path} does not belong to the certificate in {certificate.Path} ({all[0].Subject}): name the key that this certificate was requested with, or request a new one");
+                $"the key in {(key ?? certificate).Path} does not match the certificate in {certificate.Path} ({all[0].Subject}): specify the key that this certificate was requested with, or request a new one");
     }
 
     /// <summary>The certificates of a file, which may be PEM or one in binary form.</summary>
@@ -57,10 +57,10 @@ public sealed class KeyPair
         }
         catch (CryptographicException damaged)
         {
-            throw new CertificateException($"{file.Path} holds a damaged certificate: copy it again, whole lines from BEGIN to END ({damaged.Message})", damaged);
+            throw new CertificateException($"{file.Path} contains a corrupt certificate: copy it again, including the BEGIN and END lines ({damaged.Message})", damaged);
         }
 
-        return all.Count > 0 ? all : throw new CertificateException($"{file.Path} holds no certificate: name a PEM file with a part that begins with -----BEGIN CERTIFICATE-----");
+        return all.Count > 0 ? all : throw new CertificateException($"{file.Path} contains no certificate: specify a PEM file with a section that starts with -----BEGIN CERTIFICATE-----");
     }
 
     private static KeyPair ReadPfx(StoredFile file, string? secret, string? passwordPath)
@@ -73,12 +73,12 @@ public sealed class KeyPair
         catch (CryptographicException refused)
         {
             throw new CertificateException(
-                passwordPath is null ? $"{file.Path} needs a password: name a file that holds it" : $"the password in {passwordPath} does not open {file.Path}, or that file is damaged", refused);
+                passwordPath is null ? $"{file.Path} requires a password: specify a password file" : $"the password in {passwordPath} does not decrypt {file.Path}, or that file is corrupt", refused);
         }
 
         return all.FirstOrDefault(static one => one.HasPrivateKey) is { } own
             ? new KeyPair(own, all)
-            : throw new CertificateException($"{file.Path} holds no private key: export it again together with its key");
+            : throw new CertificateException($"{file.Path} contains no private key: export it again together with its key");
     }
 
     private static bool IsPfx(StoredFile file) => IsOf(file, X509ContentType.Pfx);

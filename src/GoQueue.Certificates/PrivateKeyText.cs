@@ -13,24 +13,24 @@ internal static class PrivateKeyText
         string text = file.Pem;
         if (!text.Contains("PRIVATE KEY-----", StringComparison.Ordinal))
         {
-            throw new CertificateException($"{file.Path} holds no private key: name the PEM file with a part that begins with -----BEGIN PRIVATE KEY-----");
+            throw new CertificateException($"{file.Path} contains no private key: specify the PEM file with a section that starts with -----BEGIN PRIVATE KEY-----");
         }
 
         if (text.Contains("Proc-Type: 4,ENCRYPTED", StringComparison.Ordinal))
         {
-            throw new CertificateException($"the key in {file.Path} is encrypted in an old form that is not supported: convert it with 'openssl pkcs8 -topk8 -in {file.Path} -out NEW-FILE'");
+            throw new CertificateException($"the key in {file.Path} uses an unsupported legacy encryption format: convert it with 'openssl pkcs8 -topk8 -in {file.Path} -out NEW-FILE'");
         }
 
         bool isEncrypted = text.Contains(Encrypted, StringComparison.Ordinal);
         if (isEncrypted && password is null)
         {
-            throw new CertificateException($"the key in {file.Path} is encrypted: name a file that holds its password");
+            throw new CertificateException($"the key in {file.Path} is encrypted: specify a password file");
         }
 
         return Import(RSA.Create(), text, isEncrypted, password) ?? Import(ECDsa.Create(), text, isEncrypted, password)
             ?? throw new CertificateException(isEncrypted
-                ? $"the password in {passwordPath} does not open the key in {file.Path}"
-                : $"the key in {file.Path} is damaged, or neither RSA nor ECDSA: copy it again, or request a certificate with a key of one of these kinds");
+                ? $"the password in {passwordPath} does not decrypt the key in {file.Path}"
+                : $"the key in {file.Path} is corrupt or is neither RSA nor ECDSA: copy it again, or request a certificate with an RSA or ECDSA key");
     }
 
     private static AsymmetricAlgorithm? Import(AsymmetricAlgorithm into, string text, bool isEncrypted, string? password)

@@ -80,16 +80,16 @@ public sealed record GoQueueClientOptions
             }
         }
 
-        mistakes.Unless(addresses.Select(uri => uri.Scheme).Distinct().Count() <= 1, $"Address '{Address}' has nodes with and without TLS");
-        mistakes.Unless(ClientId.Length > 0 && ClientId.All(c => c is > ' ' and <= '~'), $"ClientId '{ClientId}' has characters other than printable ASCII without spaces");
+        mistakes.Unless(addresses.Select(uri => uri.Scheme).Distinct().Count() <= 1, $"Address '{Address}' mixes TLS and non-TLS addresses");
+        mistakes.Unless(ClientId.Length > 0 && ClientId.All(c => c is > ' ' and <= '~'), $"ClientId '{ClientId}' must consist of printable ASCII characters without spaces");
         mistakes.UnlessDuration(RequestTimeout, nameof(RequestTimeout));
         mistakes.UnlessDuration(ConnectTimeout, nameof(ConnectTimeout));
-        mistakes.Unless(MetadataMaxAge > TimeSpan.Zero, $"{nameof(MetadataMaxAge)} must be above zero");
+        mistakes.Unless(MetadataMaxAge > TimeSpan.Zero, $"{nameof(MetadataMaxAge)} must be greater than zero");
         mistakes.UnlessDuration(RetryBackoff, nameof(RetryBackoff));
         mistakes.UnlessDuration(RetryBackoffMax, nameof(RetryBackoffMax));
-        mistakes.Unless(RetryBackoffMax >= RetryBackoff, $"{nameof(RetryBackoffMax)} {RetryBackoffMax} is below {nameof(RetryBackoff)} {RetryBackoff}");
-        mistakes.Unless(TlsFiles is null || Tls is null, $"{nameof(TlsFiles)} and {nameof(Tls)} are both given, and one of them is enough");
-        mistakes.Unless(TlsFiles is null || addresses.Exists(static uri => uri.Scheme == Uri.UriSchemeHttps), $"{nameof(TlsFiles)} are given, and Address '{Address}' is one without TLS: write https://");
+        mistakes.Unless(RetryBackoffMax >= RetryBackoff, $"{nameof(RetryBackoffMax)} {RetryBackoffMax} is less than {nameof(RetryBackoff)} {RetryBackoff}");
+        mistakes.Unless(TlsFiles is null || Tls is null, $"{nameof(TlsFiles)} and {nameof(Tls)} are both set; set only one of them");
+        mistakes.Unless(TlsFiles is null || addresses.Exists(static uri => uri.Scheme == Uri.UriSchemeHttps), $"{nameof(TlsFiles)} is set, but Address '{Address}' does not use TLS: use https://");
         mistakes.Throw(nameof(GoQueueClientOptions));
         return addresses;
     }

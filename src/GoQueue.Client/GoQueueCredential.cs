@@ -64,6 +64,6 @@ public sealed class GoQueueCredential
         string one = text.Trim();
         return one.Length is > 0 and <= MaxLength && one.All(static c => c is > ' ' and <= '~')
             ? one
-            : throw new ArgumentException($"{where} holds no API key and no token: one is a single word of at most {MaxLength} ASCII characters", where);
+            : throw new ArgumentException($"{where} does not contain an API key or token: expected a single word of at most {MaxLength} ASCII characters", where);
     }
 }

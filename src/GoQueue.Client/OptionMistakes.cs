@@ -14,10 +14,10 @@ internal sealed class OptionMistakes
     }
 
     public void UnlessBetween(long value, long least, long most, string name) =>
-        Unless(value >= least && value <= most, $"{name} is {value}, it must lie between {least} and {most}");
+        Unless(value >= least && value <= most, $"{name} is {value}; it must be between {least} and {most}");
 
     public void UnlessDuration(TimeSpan value, string name) =>
-        Unless(value > TimeSpan.Zero && value <= TimeSpan.FromDays(1), $"{name} is {value}, it must be above zero and at most a day");
+        Unless(value > TimeSpan.Zero && value <= TimeSpan.FromDays(1), $"{name} is {value}; it must be greater than zero and at most a day");
 
     /// <exception cref="ArgumentException">Something was found.</exception>
     public void Throw(string what)

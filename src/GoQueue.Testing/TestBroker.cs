@@ -155,7 +155,7 @@ public sealed class TestBroker : IAsyncDisposable
         {
             if (TimeProvider.System.GetElapsedTime(began) > Patience)
             {
-                throw new TimeoutException($"the broker is still not done with what was due at {now}");
+                throw new TimeoutException($"the broker has not finished the work that was due at {now}");
             }
 
             await Task.Delay(1, cancellationToken).ConfigureAwait(false);

@@ -68,7 +68,7 @@ public sealed class AdminTests
         {
             string advice = Errors.Advice.For(code);
             Assert.EndsWith(".", advice, StringComparison.Ordinal);
-            Assert.DoesNotContain("Look the code up", advice, StringComparison.Ordinal);
+            Assert.DoesNotContain("Look up the code", advice, StringComparison.Ordinal);
         }
     }
 

@@ -31,7 +31,7 @@ public sealed class AnswerSizeTests
         answer.Messages.Add(new Message { Value = UnsafeByteOperations.UnsafeWrap(new byte[81 << 20]) });
         GoQueueException refused = await Assert.ThrowsAsync<GoQueueException>(() => FetchAsync(answer));
         Assert.Equal(ErrorCode.MessageTooLarge, refused.Code);
-        Assert.Contains("are accepted", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("; the limit is", refused.Message, StringComparison.Ordinal);
     }
 
     private static async Task<FetchResponse> FetchAsync(FetchResponse answer)

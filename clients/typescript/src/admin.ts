@@ -1,38 +1,38 @@
 import type { Connection } from './connection';
 
 export interface TopicSettings {
-  /** How long messages are kept, in ms; -1: for ever. */
+  /** How long messages are retained, in ms. -1 means no limit. */
   retentionMs?: number;
   replicationFactor?: number;
   minInSyncReplicas?: number;
   /** `compact` keeps the newest message of each key. */
   cleanupPolicy?: 'delete' | 'compact';
-  /** Deliveries to a group that may fail before a message becomes a dead letter. */
+  /** The number of failed deliveries to a group before a message is dead-lettered. */
   maxAttempts?: number;
-  /** Rest of a message after its first failure, in ms. */
+  /** The redelivery delay after a message's first failure, in ms. */
   retryBackoffMs?: number;
-  /** Whether messages that are given up are kept in the topic `NAME.dlq`. */
+  /** Whether messages that finally fail are moved to the dead-letter topic `NAME.dlq`. */
   deadLetter?: boolean;
-  /** How long ids of messages are remembered, so that repeats are recognised. */
+  /** How long message ids are remembered to detect duplicates. */
   deduplicationWindowMs?: number;
 }
 
 export interface Topic {
   name: string;
   partitions: number;
-  /** Raised by every change. */
+  /** Incremented by every change. */
   version: bigint;
 }
 
 export interface GroupPartition {
   topic: string;
   partition: number;
-  /** Everything before it is done; undefined when the group has not read here. */
+  /** The committed offset: all earlier messages are processed. Undefined if the group has not read this partition. */
   committed: bigint | undefined;
   end: bigint;
-  /** Messages that are not done. */
+  /** The number of unprocessed messages. */
   lag: bigint;
-  /** Age of the oldest of them. */
+  /** The age of the oldest unprocessed message. */
   lagSeconds: number;
   inFlight: number;
 }
@@ -51,7 +51,7 @@ interface WirePartition extends Omit<GroupPartition, 'committed' | 'end' | 'lag'
 
 const topicOf = (topic: WireTopic): Topic => ({ name: topic.name, partitions: topic.partitions.length, version: BigInt(topic.version) });
 
-/** Topics and groups. The command line and the REST interface can do more. */
+/** Manages topics and groups. The CLI and the REST API offer more operations. */
 export class Admin {
   readonly #connection: Connection;
 
@@ -60,7 +60,7 @@ export class Admin {
     this.#connection = connection;
   }
 
-  /** Fails with TOPIC_ALREADY_EXISTS when there is one. */
+  /** Creates a topic. Fails with TOPIC_ALREADY_EXISTS if the topic exists. */
   async createTopic(name: string, options: TopicSettings & { partitions?: number } = {}): Promise<Topic> {
     const { partitions = 0, cleanupPolicy, ...settings } = options;
     const request = { name, partitions, settings: { ...settings, ...(cleanupPolicy ? { cleanupPolicy: `CLEANUP_POLICY_${cleanupPolicy.toUpperCase()}` } : {}) } };
@@ -83,7 +83,7 @@ export class Admin {
     return (await this.#connection.call<{ groups: { group: string }[] }>('Groups', 'List', {}, { isRepeatable: true })).groups.map((one) => one.group);
   }
 
-  /** How far a group is, partition by partition. */
+  /** Returns a group's committed offset and lag in each partition. */
   async describeGroup(group: string): Promise<GroupPartition[]> {
     const { partitions } = await this.#connection.call<{ partitions: WirePartition[] }>('Groups', 'Describe', { group }, { isRepeatable: true });
     return partitions.map(({ topic, partition, committed, end, lag, lagSeconds, inFlight }) => ({
@@ -91,12 +91,12 @@ export class Admin {
     }));
   }
 
-  /** Forgets a group with its positions. */
+  /** Deletes a group with its committed offsets. */
   async deleteGroup(group: string): Promise<void> {
     await this.#connection.call('Groups', 'Delete', { group }, { isRepeatable: false });
   }
 
-  /** A delayed message is never delivered once this settles; fails with ALREADY_DELIVERED when it was. */
+  /** Cancels a delayed message. Once the promise resolves, the message is never delivered. Fails with ALREADY_DELIVERED if it has been delivered. */
   async cancelDelayed(topic: string, message: { partition: number; offset: bigint } | { scheduleKey: string }): Promise<void> {
     const place = 'scheduleKey' in message ? message : { partition: message.partition, offset: message.offset.toString() };
     await this.#connection.call('Delayed', 'Cancel', { topic, ...place }, { isRepeatable: false });

@@ -7,14 +7,14 @@ import { Producer, type ProducerOptions } from './producer';
 import { readPartition, type ReadOptions } from './reader';
 import { Transaction } from './transaction';
 
-/** A client of one cluster. One per process is enough. Making it sends nothing; the first call does. */
+/** A client of one cluster. One client per process is enough. It connects on the first call. */
 export class GoQueue {
   readonly admin: Admin;
   readonly #connection: Connection;
   readonly #open: { close(): Promise<void> }[] = [];
   readonly #transactions = new Map<string, Promise<unknown>>();
 
-  /** @param options An address such as `localhost:9000`, or more. */
+  /** @param options An address such as `localhost:9000`, or an options object. */
   constructor(options: string | ClientOptions) {
     this.#connection = new Connection(typeof options === 'string' ? { address: options } : options);
     this.admin = new Admin(this.#connection);
@@ -28,14 +28,14 @@ export class GoQueue {
     return this.#keep(new Consumer(this.#connection, options));
   }
 
-  /** Reads a partition by offsets, as a log. */
+  /** Reads a partition by offset, without a consumer group. */
   read(topic: string, partition: number, options: ReadOptions = {}): AsyncGenerator<Message, void, undefined> {
     return readPartition(this.#connection, topic, partition, options);
   }
 
   /**
-   * Commits what the work has done when it settles, and aborts it when it fails. Transactions of the same id go one after the other.
-   * @param transactionalId The same at every start of a program, and another one for each that runs: what a crashed one left open is aborted.
+   * Runs `work` in a transaction. Commits when `work` resolves and aborts when it fails. Transactions with the same id run sequentially.
+   * @param transactionalId Stable across restarts and unique per running instance. A transaction that a crashed instance left open is aborted.
    */
   async transaction<T>(transactionalId: string, work: (transaction: Transaction) => Promise<T>, options: { timeout?: number } = {}): Promise<T> {
     const before = this.#transactions.get(transactionalId);
@@ -61,7 +61,7 @@ export class GoQueue {
     }
   }
 
-  /** Sends what producers hold, gives back what consumers have, and closes the connections. */
+  /** Flushes the producers, releases the consumers' leased messages, and closes the connections. */
   async close(): Promise<void> {
     await Promise.all(this.#open.map((one) => one.close()));
     this.#connection.close();

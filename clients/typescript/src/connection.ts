@@ -45,7 +45,7 @@ export class Connection {
     if (wrong !== undefined || addresses.length === 0) throw new TypeError(`address '${wrong ?? ''}' is not host:port`);
     this.#options = options;
     this.#requestTimeout = options.requestTimeout ?? 30_000;
-    if (!(this.#requestTimeout > 0)) throw new RangeError(`requestTimeout is ${this.#requestTimeout}; it has to be above 0`);
+    if (!(this.#requestTimeout > 0)) throw new RangeError(`requestTimeout is ${this.#requestTimeout}; it must be greater than 0`);
     const credentials = credentialsOf(options);
     this.#nodes = addresses.map((one) => new grpc.Client(/:\d+$/.test(one) ? one : `${one}:9000`, credentials, channelOptions));
   }
@@ -88,7 +88,7 @@ export class Connection {
 }
 
 function credentialsOf({ tls, apiKey }: ClientOptions): grpc.ChannelCredentials {
-  if (typeof apiKey === 'string' && !/^[\x21-\x7e]+$/.test(apiKey)) throw new TypeError('apiKey has characters that no key has; perhaps a line end came along');
+  if (typeof apiKey === 'string' && !/^[\x21-\x7e]+$/.test(apiKey)) throw new TypeError('apiKey contains invalid characters; check for a trailing newline');
   if (!tls) return grpc.credentials.createInsecure();
   const { ca, cert, key } = tls === true ? {} : tls;
   const bytes = (pem: string | Buffer | undefined) => (pem === undefined ? null : Buffer.from(pem as string));

@@ -3,23 +3,23 @@ import { LeasedMessage, Leases, type WireLeased } from './leases';
 import { checkNumbers, withDefaults } from './options';
 
 export interface ConsumerOptions {
-  /** Consumers of one name share the messages. */
+  /** The group name. Consumers with the same group name share the messages. */
   group: string;
-  /** `*` stands for any characters, for topics that are created later, too. */
+  /** The topics to read. `*` matches any characters and includes topics created later. */
   topics: string | string[];
-  /** How many handlers of `run` work at the same time. Default 10. */
+  /** The number of handlers that `run` executes concurrently. Default 10. */
   concurrency?: number;
-  /** Most messages that this consumer has and has not settled. Default 1,000. */
+  /** The maximum number of unsettled messages that this consumer holds. Default 1,000. */
   maxInFlight?: number;
-  /** How long a message stays with a consumer that does not answer any more, in ms. It is renewed as long as this process lives. Default 30,000. */
+  /** The lease duration (visibility timeout) in ms. The consumer renews leases while its process is running. Default 30,000. */
   visibility?: number;
-  /** A message that is held for longer is not renewed any more, in ms. Default 30 minutes. */
+  /** How long the consumer keeps renewing the lease of a message, in ms. Default 30 minutes. */
   renewFor?: number;
-  /** Where a group begins that is new. Default `earliest`. */
+  /** The start position of a new group. Default `earliest`. */
   start?: 'earliest' | 'latest';
-  /** Later messages of a key wait while an earlier one is worked on, by all consumers of the group. The first consumer of the group decides. */
+  /** Whether later messages of a key wait while an earlier one is in flight, across all consumers. The group's first consumer fixes this setting. */
   keepKeyOrder?: boolean;
-  /** How long running handlers may go on when the consumer is told to stop, in ms. Default 30,000. */
+  /** How long running handlers may continue after the consumer is stopped, in ms. Default 30,000. */
   stopTimeout?: number;
   /** Shown to operators. */
   name?: string;
@@ -28,11 +28,11 @@ export interface ConsumerOptions {
 export interface RunOptions {
   /** Stops the consumer. */
   signal?: AbortSignal;
-  /** Told of handlers that failed, and of acknowledgements that did not hold. */
+  /** Invoked when a handler or an acknowledgement fails. */
   onError?: (error: unknown, message: LeasedMessage) => void;
 }
 
-/** Works on a message. It is acknowledged when this settles; when it fails, the group gets it again. */
+/** Processes a message. The message is acknowledged when the handler completes, and redelivered if the handler fails. */
 export type Handler = (message: LeasedMessage) => unknown;
 
 /** Shares the messages of topics with the other consumers of its group. Use either `run` or `for await`. */
@@ -60,7 +60,8 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
   }
 
   /**
-   * Has the handler work on messages until `stop` is called or the signal is aborted; then running handlers finish, and what was not begun goes back at once. Fails when the broker refuses for good.
+   * Passes messages to the handler until `stop` is called or the signal is aborted. Running handlers then finish, and messages that
+   * were not started are released immediately. Fails on a non-retriable broker error.
    */
   async run(handler: Handler, options: RunOptions = {}): Promise<void> {
     const running = new Set<Promise<void>>();
@@ -82,7 +83,7 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
     }
   }
 
-  /** One message after the other, each to be settled by whoever takes it. Ends when the consumer is told to stop. */
+  /** Yields messages one at a time. The caller must settle each message. Ends when the consumer is stopped. */
   async *[Symbol.asyncIterator](): AsyncGenerator<LeasedMessage, void, undefined> {
     while (!this.#stopping.signal.aborted) {
       const message = this.#ready.shift();
@@ -91,13 +92,13 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
     }
   }
 
-  /** No new messages from now on. */
+  /** Stops receiving new messages. */
   stop(): void {
     this.#stopping.abort();
     this.#freed?.();
   }
 
-  /** Gives back what is not settled, and waits for the answers to what is. */
+  /** Releases unsettled messages, and waits for the responses to outstanding settlements. */
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;

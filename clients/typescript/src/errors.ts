@@ -1,4 +1,4 @@
-/** Why the broker refused something, by the names that every interface of it uses. */
+/** The error codes of the broker. All its APIs use the same names. */
 export type ErrorCode =
   | 'INVALID_ARGUMENT' | 'INVALID_TOPIC_NAME' | 'UNKNOWN_TOPIC' | 'TOPIC_ALREADY_EXISTS' | 'UNKNOWN_PARTITION' | 'INVALID_PARTITION_COUNT' | 'INVALID_CONFIGURATION'
   | 'MESSAGE_TOO_LARGE' | 'OFFSET_OUT_OF_RANGE' | 'MALFORMED_REQUEST' | 'PRECONDITION_FAILED' | 'LOG_TRUNCATED' | 'INVALID_REPLICATION_FACTOR' | 'INVALID_GROUP_NAME' | 'UNKNOWN_GROUP'
@@ -12,21 +12,21 @@ const retriable = new Set<string>([
   'UNKNOWN_LEADER_EPOCH', 'STALE_BROKER_EPOCH', 'NOT_CONTROLLER', 'CONCURRENT_TRANSACTIONS', 'OUTCOME_UNKNOWN', 'NOT_ENOUGH_REPLICAS_AFTER_APPEND',
 ]);
 
-/** Every failure of this client. `message` says what was seen. */
+/** The error type of this client. `message` describes the cause. */
 export class GoQueueError extends Error {
   override readonly name = 'GoQueueError';
 
   constructor(
     readonly code: ErrorCode,
     detail: string,
-    /** Whether what was asked for may have happened all the same. */
+    /** Whether the request may have taken effect despite the error. */
     readonly isOutcomeUnknown: boolean = code === 'TIMEOUT' || code === 'OUTCOME_UNKNOWN' || code === 'NOT_ENOUGH_REPLICAS_AFTER_APPEND',
     options?: ErrorOptions,
   ) {
     super(`${code}: ${detail}`, options);
   }
 
-  /** Whether the same request may succeed later. */
+  /** Whether the same request may succeed if it is retried. */
   get isRetriable(): boolean {
     return retriable.has(this.code);
   }

@@ -15,19 +15,19 @@ interface SettleResult {
 }
 
 export interface NackOptions {
-  /** In ms, until it is delivered again. Default: the backoff of the topic. */
+  /** The redelivery delay in ms. Default: the topic's retry backoff. */
   delay?: number;
-  /** Kept with the dead letter. */
+  /** Stored with the dead-lettered message. */
   reason?: string;
 }
 
-/** A message that is this consumer's for a time. It comes again, here or elsewhere, until it is acknowledged. */
+/** A message leased to this consumer. It is redelivered, to this or another consumer, until it is acknowledged. */
 export class LeasedMessage extends Message {
-  /** Names this delivery, for calls of your own. */
+  /** Identifies this delivery in direct API calls. */
   readonly receipt: string;
-  /** 1 when the group got it for the first time. */
+  /** The delivery attempt: 1 for the first delivery to the group. */
   readonly attempt: number;
-  /** Aborted when the message is no longer this consumer's: it was held for too long, or the broker could not be reached in time. */
+  /** Aborted when the lease is lost, because the message was held too long or the broker was not reachable in time. */
   readonly signal: AbortSignal;
   readonly #leases: Leases;
 
@@ -40,7 +40,7 @@ export class LeasedMessage extends Message {
     this.signal = signal;
   }
 
-  /** Whose it is. */
+  /** The consumer group that received the message. */
   get group(): string {
     return this.#leases.group;
   }
@@ -49,18 +49,18 @@ export class LeasedMessage extends Message {
     return !this.#leases.has(this);
   }
 
-  /** It is done: once this is answered the group never gets it again. Many acknowledgements travel together. */
+  /** Acknowledges the message. Once the promise resolves, it is never redelivered to the group. Acknowledgements are sent in batches. */
   ack(): Promise<void> {
     return this.#leases.ack(this);
   }
 
-  /** It failed: the group gets it again after a pause, as often as the topic allows; then it is a dead letter. */
+  /** Reports a failure. The message is redelivered after a backoff, and dead-lettered after the topic's maximum number of attempts. */
   nack(options: NackOptions = {}): Promise<void> {
     const delayMs = options.delay === undefined ? {} : { delayMs: Math.round(options.delay) };
     return this.#leases.settle(this, 'Nack', { ...delayMs, reason: (options.reason ?? '').slice(0, 1000) });
   }
 
-  /** It will never work: to the dead letters now. */
+  /** Reports a permanent failure. The message is dead-lettered immediately. */
   reject(reason = ''): Promise<void> {
     return this.#leases.settle(this, 'Reject', { reason: reason.slice(0, 1000) });
   }
@@ -70,7 +70,7 @@ export class LeasedMessage extends Message {
     this.#leases.forget(this);
   }
 
-  /** Gives it back unused, which is no failure. */
+  /** Releases the message unprocessed. This does not count as a failed attempt. */
   release(): Promise<void> {
     return this.#leases.settle(this, 'SetVisibility', { visibilityMs: 0 });
   }

@@ -1,19 +1,19 @@
 export type Bytes = string | Uint8Array;
 export type Priority = 'critical' | 'high' | 'normal' | 'low' | 'background';
 
-/** What is sent. Text becomes UTF-8. */
+/** A message to publish. Strings are encoded as UTF-8. */
 export interface OutgoingMessage {
-  /** Messages of one key keep their order. */
+  /** Messages with the same key are stored in order. */
   key?: Bytes | null;
   /** Null is a tombstone, which deletes the key in a compacted topic. */
   value: Bytes | null;
   headers?: Record<string, Bytes>;
   priority?: Priority;
-  /** Whose message it is: queues share deliveries out between these keys. */
+  /** Identifies the message's owner. Queues divide deliveries fairly among these keys. */
   fairnessKey?: string;
-  /** Recognises the message when your program sends it again, after a crash for example. Left out, the producer gives it one, which is enough for its own repeats. */
+  /** Deduplicates the message if your application resends it, for example after a crash. If omitted, the producer generates an id, which covers only its own retries. */
   messageId?: string;
-  /** By the producer's clock. Default: the broker's time. */
+  /** The timestamp by the producer's clock. Default: the broker's time. */
   timestamp?: Date;
 }
 
@@ -36,11 +36,11 @@ export interface WireResult {
   duplicate: boolean;
 }
 
-/** A message as the broker has it. */
+/** A message as stored by the broker. */
 export class Message {
   readonly topic: string;
   readonly partition: number;
-  /** 64 bits, never rounded. */
+  /** A 64-bit offset, without loss of precision. */
   readonly offset: bigint;
   readonly timestamp: Date;
   readonly key: Buffer | null;
@@ -69,12 +69,12 @@ export class Message {
     return this.key?.toString();
   }
 
-  /** The value as JSON says it. Numbers beyond 2^53 lose digits, as everywhere in JavaScript. */
+  /** The value parsed as JSON. Numbers above 2^53 lose precision, as usual in JavaScript. */
   json<T = unknown>(): T {
     return JSON.parse(this.text) as T;
   }
 
-  /** The newest header of that name, as text. */
+  /** The value of the last header with this name, as text. */
   header(name: string): string | undefined {
     return this.headers.findLast((one) => one.key === name)?.value.toString();
   }
@@ -85,12 +85,12 @@ const priorities = new Set<string>(['critical', 'high', 'normal', 'low', 'backgr
 function bytes(data: Bytes): Uint8Array {
   if (typeof data === 'string') return Buffer.from(data);
   if (data instanceof Uint8Array) return data;
-  throw new TypeError(`keys, values and headers are text or bytes, not ${typeof data}; JSON.stringify makes text of an object`);
+  throw new TypeError(`keys, values and headers must be strings or bytes, not ${typeof data}; use JSON.stringify for an object`);
 }
 
 export function toWire(message: OutgoingMessage, messageId: string | undefined): object {
   if (message.value === undefined) throw new TypeError('a message needs a value; null is a tombstone');
-  if (message.priority !== undefined && !priorities.has(message.priority)) throw new TypeError(`priority '${message.priority}' is none of ${[...priorities].join(', ')}`);
+  if (message.priority !== undefined && !priorities.has(message.priority)) throw new TypeError(`priority '${message.priority}' is not one of ${[...priorities].join(', ')}`);
   return {
     ...(message.key == null ? {} : { key: bytes(message.key) }),
     ...(message.value === null ? {} : { value: bytes(message.value) }),

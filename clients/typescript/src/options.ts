@@ -1,20 +1,20 @@
-/** Certificates as PEM. */
+/** Certificates in PEM format. */
 export interface TlsOptions {
-  /** Whom to trust; left out: the authorities that Node.js trusts. */
+  /** The CA certificates to trust. Default: the CAs that Node.js trusts. */
   ca?: string | Buffer;
-  /** What this client shows, with its key. */
+  /** The client certificate and its key, for mutual TLS (mTLS). */
   cert?: string | Buffer;
   key?: string | Buffer;
 }
 
 export interface ClientOptions {
-  /** gRPC addresses of one or more nodes of a cluster, `host:port`. One that answers is enough. */
+  /** The gRPC addresses (`host:port`) of one or more nodes of a cluster. One reachable node is enough. */
   address: string | string[];
-  /** An API key, or a token of an issuer that the cluster trusts; a function is asked at each call. */
+  /** An API key, or a token from an issuer that the cluster trusts. A function is invoked for each call. */
   apiKey?: string | (() => string);
-  /** With TLS; `true` trusts the usual authorities. */
+  /** Enables TLS. `true` trusts the default CAs. */
   tls?: boolean | TlsOptions;
-  /** For one call, in ms. Default 30,000. */
+  /** The timeout of one call, in ms. Default 30,000. */
   requestTimeout?: number;
 }
 
@@ -31,6 +31,6 @@ export function withDefaults<T extends object>(options: Partial<{ [K in keyof T]
 export function checkNumbers(options: object, bounds: Record<string, [least: number, most: number]>): void {
   for (const [name, [least, most]] of Object.entries(bounds)) {
     const value = (options as Record<string, unknown>)[name];
-    if (typeof value !== 'number' || !(value >= least && value <= most)) throw new RangeError(`${name} is ${String(value)}; it has to be a number from ${least} to ${most}`);
+    if (typeof value !== 'number' || !(value >= least && value <= most)) throw new RangeError(`${name} is ${String(value)}; it must be a number from ${least} to ${most}`);
   }
 }

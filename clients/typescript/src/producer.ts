@@ -5,36 +5,36 @@ import { sizeOf, toWire, type OutgoingMessage, type WireResult } from './message
 import { checkNumbers, withDefaults } from './options';
 
 export interface ProducerOptions {
-  /** When a message counts: `all` in-sync replicas have it, or the `leader`. Default `all`. */
+  /** Which replicas must store a message before it is acknowledged: `all` in-sync replicas, or only the `leader`. Default `all`. */
   acks?: 'all' | 'leader';
-  /** Most messages of one request. Default 1,000, at most 10,000. */
+  /** The maximum number of messages per request. Default 1,000, at most 10,000. */
   batchMessages?: number;
-  /** About as many bytes go into one request; a single larger message goes alone. Default 512 KiB. */
+  /** The approximate maximum size of a request in bytes. A larger message is sent in its own request. Default 512 KiB. */
   batchBytes?: number;
-  /** Unsettled messages take at most so many bytes here; then `send` waits. Default 32 MiB. */
+  /** The buffer size in bytes for unacknowledged messages. `send` waits while the buffer is full. Default 32 MiB. */
   bufferBytes?: number;
-  /** A message that is not acknowledged for so long fails, in ms. Default 120,000. */
+  /** A message fails if it is not acknowledged within this time, in ms. Default 120,000. */
   deliveryTimeout?: number;
-  /** Whether messages get ids by which the broker recognises what is sent again. Default true; without them a message fails instead when nobody knows whether it was stored. */
+  /** Whether messages get ids so that the broker deduplicates retries. Default true. If false, a send with an unknown outcome fails instead of being retried. */
   idempotent?: boolean;
 }
 
 /** For these a request is refused as a whole when one message of it is wrong. */
 const mayBeOneOfThem = new Set<string>(['INVALID_ARGUMENT', 'MALFORMED_REQUEST', 'MESSAGE_TOO_LARGE', 'SCHEMA_MISMATCH']);
 
-/** Where a message is. */
+/** The location of a published message. */
 export interface DeliveryReport {
   topic: string;
   partition: number;
-  /** 64 bits, never rounded. Of a delayed message: what names it until it is delivered. */
+  /** A 64-bit offset, without loss of precision. It identifies a delayed message only until delivery. */
   offset: bigint;
   timestamp: Date;
-  /** A message of this id was there already; this is where. */
+  /** Whether a message with the same id was already stored. The report then identifies the original. */
   isDuplicate: boolean;
 }
 
 /** When a message is delivered. */
-export type Due = { /** In ms from now on. */ delay: number } | { deliverAt: Date };
+export type Due = { /** The delay from now, in ms. */ delay: number } | { deliverAt: Date };
 
 interface Waiting {
   wire: object;
@@ -45,8 +45,8 @@ interface Waiting {
 }
 
 /**
- * Sends messages. Those of a topic go one request after the other, and what comes meanwhile goes together with the next one: so they keep their order, repeats included, and batches grow with
- * the load.
+ * Publishes messages. Each topic has one request in flight at a time, and messages sent in the meantime go into the next request.
+ * This preserves their order, even across retries, and lets batches grow with the load.
  */
 export class Producer {
   readonly #connection: Connection;
@@ -67,12 +67,12 @@ export class Producer {
     checkNumbers(this.#options, { batchMessages: [1, 10_000], batchBytes: [1, 32 << 20], bufferBytes: [1, Infinity], deliveryTimeout: [1, 86_400_000] });
   }
 
-  /** Settles when the message is stored as safely as `acks` says. */
+  /** Sends a message. Resolves when the message is stored as `acks` requires. */
   send(topic: string, message: OutgoingMessage): Promise<DeliveryReport> {
     return this.#enqueue(topic, message, (wire) => wire);
   }
 
-  /** Sends all of them; the reports are in their order. Fails with the first that failed, when all are settled. */
+  /** Sends the messages and returns their reports in the same order. After all have completed, rejects with the first failure, if any. */
   async sendBatch(topic: string, messages: readonly OutgoingMessage[]): Promise<DeliveryReport[]> {
     const settled = await Promise.allSettled(messages.map((message) => this.send(topic, message)));
     return settled.map((one) => {
@@ -81,7 +81,7 @@ export class Producer {
     });
   }
 
-  /** Stores the message now, and readers see it later. A `scheduleKey` names it while it waits: another one of that name takes its place. */
+  /** Stores the message now for delivery later. It replaces any pending message with the same `scheduleKey`. */
   sendLater(topic: string, message: OutgoingMessage, due: Due, scheduleKey = ''): Promise<DeliveryReport> {
     const time = 'delay' in due ? due.delay : due.deliverAt.getTime();
     if (!Number.isFinite(time)) return Promise.reject(new TypeError('a delayed message needs a delay in ms or a valid deliverAt'));
@@ -89,12 +89,12 @@ export class Producer {
     return this.#enqueue(topic, message, (wire) => ({ message: wire, scheduleKey, deliverAtMs: Math.round(at) }), true);
   }
 
-  /** Settles when nothing that was sent before is under way. */
+  /** Resolves when all earlier sends have completed. */
   async flush(): Promise<void> {
     if (this.#unsettled > 0) await new Promise<void>((resolve) => this.#idle.push(resolve));
   }
 
-  /** Takes no more messages, and waits for those that it has. */
+  /** Rejects new messages and waits for the outstanding ones. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.flush();

@@ -2,9 +2,9 @@ import type { Connection } from './connection';
 import { Message } from './messages';
 
 export interface ReadOptions {
-  /** Where to begin: an offset, a time, or the end. Default: the start of the log. */
+  /** The start position: an offset, a time, or the end. Default: the start of the log. */
   from?: bigint | Date | 'latest';
-  /** Ends at the end of the log instead of waiting for more. */
+  /** Stops at the end of the log instead of waiting for new messages. */
   stopAtEnd?: boolean;
   signal?: AbortSignal;
 }
@@ -17,7 +17,7 @@ interface Fetched {
   topicId: string;
 }
 
-/** The messages of a partition in their order, without a group: nothing is leased, and nobody else reads less. */
+/** Reads the messages of a partition in order, without a group. It takes no leases and does not affect other consumers. */
 export async function* readPartition(connection: Connection, topic: string, partition: number, options: ReadOptions): AsyncGenerator<Message, void, undefined> {
   const { from, stopAtEnd = false, signal } = options;
   let position: object = from === undefined ? {} : from === 'latest' ? { offset: -1 } : from instanceof Date ? { fromTimeMs: from.getTime() } : { offset: from.toString() };

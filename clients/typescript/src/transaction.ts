@@ -11,7 +11,7 @@ interface Name {
   epoch: number;
 }
 
-/** Messages and acknowledgements that take effect together or not at all. */
+/** Publishes and acknowledgements that take effect atomically. */
 export class Transaction {
   readonly #connection: Connection;
   readonly #name: Name;
@@ -28,7 +28,7 @@ export class Transaction {
     return new Transaction(connection, { transactionalId, producerId, epoch });
   }
 
-  /** Readers see the messages when the transaction is committed. */
+  /** Publishes messages that become visible to consumers when the transaction commits. */
   async publish(topic: string, messages: OutgoingMessage | readonly OutgoingMessage[]): Promise<DeliveryReport[]> {
     const request = { topic, messages: [messages].flat().map((one) => toWire(one as OutgoingMessage, randomUUID())), transaction: this.#name };
     const { results } = await this.#connection.call<{ results: WireResult[] }>('GoQueue', 'Publish', request, { isRepeatable: true });
@@ -39,7 +39,7 @@ export class Transaction {
     });
   }
 
-  /** The messages are done when the transaction is committed; when it is not, the group gets them again. */
+  /** Acknowledges the messages if the transaction commits. Otherwise they are redelivered. */
   async ack(messages: LeasedMessage | readonly LeasedMessage[]): Promise<void> {
     const all = [messages].flat() as LeasedMessage[];
     for (const [group, some] of byGroup(all)) {
@@ -51,7 +51,7 @@ export class Transaction {
     }
   }
 
-  /** Everything of it takes effect; that is decided when this settles. */
+  /** Commits the transaction. The outcome is final once the promise resolves. */
   commit(): Promise<void> {
     return this.#end('Commit');
   }

@@ -261,8 +261,8 @@ public sealed class GoQueueAdmin
         caller.CallAsync("DeleteMessages", request, DeleteMessagesResponse.Parser, isRepeatable: request.HasBeforeOffset || request.DryRun, cancellationToken);
 
     /// <summary>
-    /// Counts the messages in a partition, excluding the broker's internal records, which also use offsets. The error codes are those of
-    /// <see cref="GetOffsetsAsync"/>.
+    /// Counts the messages in a partition, excluding the broker's internal records, which also use offsets. Error codes: UnknownTopic,
+    /// UnknownPartition, NotLeader, OffsetNotAvailable.
     /// </summary>
     /// <param name="topic">The topic name.</param>
     /// <param name="partition">The partition number.</param>

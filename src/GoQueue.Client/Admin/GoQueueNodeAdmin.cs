@@ -90,7 +90,7 @@ public sealed class GoQueueNodeAdmin
         ListBrokersResponse known = await cluster.ListBrokersAsync(cancellationToken).ConfigureAwait(false);
         Broker? broker = known.Brokers.FirstOrDefault(each => each.Node == node);
         return broker is null
-            ? throw new GoQueueException(ErrorCode.UnknownNode, $"the cluster has no node {node}; it has {string.Join(", ", known.Brokers.Select(each => each.Node))}")
+            ? throw new GoQueueException(ErrorCode.UnknownNode, $"the cluster has no node {node}; its nodes are {string.Join(", ", known.Brokers.Select(each => each.Node))}")
             : await AskAtAsync(broker, method, request, parser, cancellationToken).ConfigureAwait(false);
     }
 
@@ -118,7 +118,7 @@ public sealed class GoQueueNodeAdmin
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
-                return new NodeAnswer<T>(broker.Node, null, new GoQueueException(ErrorCode.Timeout, $"nothing came from {broker.GrpcEndpoint} within {Patience.TotalSeconds} s"));
+                return new NodeAnswer<T>(broker.Node, null, new GoQueueException(ErrorCode.Timeout, $"no response from {broker.GrpcEndpoint} within {Patience.TotalSeconds} s"));
             }
         }
     }
@@ -126,5 +126,5 @@ public sealed class GoQueueNodeAdmin
     private Task<T> AskAtAsync<T>(Broker broker, string method, IMessage request, MessageParser<T> parser, CancellationToken cancellationToken)
         where T : class, IMessage<T> => caller.Nodes.Learn(broker.Node, broker.GrpcEndpoint) is { } address
             ? caller.CallAtAsync(address, Service + method, request, parser, cancellationToken)
-            : throw new GoQueueException(ErrorCode.Unreachable, $"node {broker.Node} is registered without an address for gRPC");
+            : throw new GoQueueException(ErrorCode.Unreachable, $"node {broker.Node} is registered without a gRPC address");
 }

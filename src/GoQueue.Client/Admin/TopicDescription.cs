@@ -45,7 +45,7 @@ public sealed record TopicDescription
             }
         }
 
-        throw new GoQueueException(ErrorCode.Internal, $"no partition of topic '{Name}' holds the key hash 0x{hash:x8}");
+        throw new GoQueueException(ErrorCode.Internal, $"no partition of topic '{Name}' owns the key hash 0x{hash:x8}");
     }
 }
 

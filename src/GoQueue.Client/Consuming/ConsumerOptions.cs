@@ -118,15 +118,15 @@ public sealed record ConsumerOptions
     {
         OptionMistakes mistakes = new();
         mistakes.Unless(!string.IsNullOrEmpty(Topic), $"{nameof(Topic)} is empty");
-        mistakes.Unless(Partitions is not { Count: 0 }, $"{nameof(Partitions)} names no partition; leave it null for all");
-        mistakes.Unless(Partitions is null || Partitions.All(partition => partition >= 0), $"{nameof(Partitions)} has a negative number");
-        mistakes.Unless(Partitions is null || Partitions.Distinct().Count() == Partitions.Count, $"{nameof(Partitions)} names a partition twice");
+        mistakes.Unless(Partitions is not { Count: 0 }, $"{nameof(Partitions)} is empty; leave it null to read all partitions");
+        mistakes.Unless(Partitions is null || Partitions.All(partition => partition >= 0), $"{nameof(Partitions)} contains a negative number");
+        mistakes.Unless(Partitions is null || Partitions.Distinct().Count() == Partitions.Count, $"{nameof(Partitions)} contains a duplicate partition");
         mistakes.Unless(StartOffsets is null || StartOffsets.Values.All(offset => offset >= 0), $"{nameof(StartOffsets)} has a negative offset");
-        mistakes.Unless(StartEpochs is null || StartEpochs.Keys.All(partition => StartOffsets?.ContainsKey(partition) == true), $"{nameof(StartEpochs)} names a partition that {nameof(StartOffsets)} does not");
+        mistakes.Unless(StartEpochs is null || StartEpochs.Keys.All(partition => StartOffsets?.ContainsKey(partition) == true), $"{nameof(StartEpochs)} contains a partition that is not in {nameof(StartOffsets)}");
         mistakes.Unless(Rack is not "", $"{nameof(Rack)} is empty; leave it null to read from leaders");
-        mistakes.Unless(Enum.IsDefined(OnTruncated), $"{nameof(OnTruncated)} {(int)OnTruncated} does not exist");
-        mistakes.Unless(Enum.IsDefined(Isolation), $"{nameof(Isolation)} {(int)Isolation} does not exist");
-        mistakes.Unless(Enum.IsDefined(OnOutOfRange), $"{nameof(OnOutOfRange)} {(int)OnOutOfRange} does not exist");
+        mistakes.Unless(Enum.IsDefined(OnTruncated), $"{nameof(OnTruncated)} {(int)OnTruncated} is not a valid value");
+        mistakes.Unless(Enum.IsDefined(Isolation), $"{nameof(Isolation)} {(int)Isolation} is not a valid value");
+        mistakes.Unless(Enum.IsDefined(OnOutOfRange), $"{nameof(OnOutOfRange)} {(int)OnOutOfRange} is not a valid value");
         mistakes.UnlessBetween(PrefetchBytes, 64 << 10, 1 << 30, nameof(PrefetchBytes));
         mistakes.UnlessBetween(MaxResponseBytes, 1 << 10, 32 << 20, nameof(MaxResponseBytes));
         mistakes.UnlessBetween(MaxDecompressedBytes, 64 << 10, 1 << 30, nameof(MaxDecompressedBytes));

@@ -157,7 +157,7 @@ public sealed partial class GoQueueConsumer : IAsyncDisposable
         ObjectDisposedException.ThrowIf(Volatile.Read(ref disposed) != 0, this);
         if (Interlocked.Exchange(ref isEnumerating, 1) != 0)
         {
-            throw new InvalidOperationException("the consumer is being enumerated already; use one consumer per reader");
+            throw new InvalidOperationException("the consumer is already being enumerated; use one consumer per reader");
         }
 
         try

@@ -82,11 +82,11 @@ internal sealed partial class PartitionReader
 
         if (!sequence.Rest.IsEmpty)
         {
-            throw new GoQueueException(ErrorCode.CorruptBatch, $"{sequence.Rest.Length} bytes of partition {Partition} of topic '{Topic}' are no whole batch");
+            throw new GoQueueException(ErrorCode.CorruptBatch, $"{sequence.Rest.Length} bytes of partition {Partition} of topic '{Topic}' are not a complete batch");
         }
 
         return next >= position
             ? next
-            : throw new GoQueueException(ErrorCode.Internal, $"the server went back from offset {position} to {next} in partition {Partition} of topic '{Topic}'");
+            : throw new GoQueueException(ErrorCode.Internal, $"the server moved backwards from offset {position} to {next} in partition {Partition} of topic '{Topic}'");
     }
 }

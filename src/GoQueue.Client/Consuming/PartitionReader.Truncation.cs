@@ -61,8 +61,8 @@ internal sealed partial class PartitionReader
     private static GoQueueException Truncated(LogTruncation found) => new(
         ErrorCode.LogTruncated,
         found.IsOtherTopic
-            ? $"topic '{found.Topic}' was deleted and made again; partition {found.Partition} was read up to offset {found.ReadTo} before, and its new messages begin at offset {found.DivergesAt}"
-            : $"partition {found.Partition} of topic '{found.Topic}' was read up to offset {found.ReadTo}, and an unclean election took back what was read from offset {found.DivergesAt} on; other messages may stand there now")
+            ? $"topic '{found.Topic}' was deleted and re-created; partition {found.Partition} was previously read up to offset {found.ReadTo}, and its new messages start at offset {found.DivergesAt}"
+            : $"partition {found.Partition} of topic '{found.Topic}' was read up to offset {found.ReadTo}, and an unclean election truncated the log at offset {found.DivergesAt}; later offsets may now hold different messages")
     {
         Truncation = found,
     };
@@ -97,7 +97,7 @@ internal sealed partial class PartitionReader
         }
         catch (Exception failure)
         {
-            output.TryWrite(new ReaderEvent(this, null, new GoQueueException(because.Code, $"{because.Detail}; and the reset failed: {failure.Message}", failure)));
+            output.TryWrite(new ReaderEvent(this, null, new GoQueueException(because.Code, $"{because.Detail}; the offset reset also failed: {failure.Message}", failure)));
             await stopping.CancelAsync().ConfigureAwait(false);
             return true;
         }

@@ -175,7 +175,7 @@ internal sealed class Redrive : IAsyncDisposable
         {
             (GroupMessage message, _, string to) = together[0];
             failure ??= together.Length > 1 ? null
-                : problem is GoQueueException refused ? new GoQueueException(refused.Code, $"the letter at offset {message.Offset} of partition {message.Partition} of '{topic}' cannot be stored in '{to}' and stays: {refused.Detail}", refused)
+                : problem is GoQueueException refused ? new GoQueueException(refused.Code, $"the message at offset {message.Offset} of partition {message.Partition} of '{topic}' cannot be stored in '{to}' and remains dead-lettered: {refused.Detail}", refused)
                 : problem;
             return problem;
         }

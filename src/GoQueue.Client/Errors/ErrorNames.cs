@@ -18,7 +18,7 @@ internal static class ErrorNames
     /// <summary>A code of a newer server that this client does not know is an internal error with the number in its detail.</summary>
     public static Error OfNumber(int number, string detail) => Enum.IsDefined((ErrorCode)number)
         ? new Error((ErrorCode)number, detail)
-        : new Error(ErrorCode.Internal, $"the server answered error {number}, which this client does not know: {detail}");
+        : new Error(ErrorCode.Internal, $"the server returned error code {number}, which is unknown to this client: {detail}");
 
     /// <summary>For answers without a code of ours: other servers, proxies, and the transport itself.</summary>
     public static ErrorCode OfGrpcStatus(int status) => status switch

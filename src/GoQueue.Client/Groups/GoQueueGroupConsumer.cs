@@ -134,7 +134,7 @@ public sealed class GoQueueGroupConsumer : IAsyncDisposable
     /// <exception cref="InvalidOperationException">The group is shared, so each message must be settled individually.</exception>
     public Task CommitAsync(GroupMessage upTo, CancellationToken cancellationToken = default) => membership is not null
         ? membership.CommitAsync([(upTo.Lease.Partition, upTo.Offset + 1)], cancellationToken)
-        : throw new InvalidOperationException("in a shared group messages are settled one by one: acknowledge them");
+        : throw new InvalidOperationException("a shared group has no offset commits: acknowledge each message instead");
 
     /// <summary>Completes when every earlier settlement has been confirmed by the broker or has finally failed.</summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
@@ -179,7 +179,7 @@ public sealed class GoQueueGroupConsumer : IAsyncDisposable
         ObjectDisposedException.ThrowIf(Volatile.Read(ref disposed) != 0, this);
         if (Interlocked.Exchange(ref isReading, 1) != 0)
         {
-            throw new InvalidOperationException("the consumer is being read already; make one for each reader, or raise its concurrency");
+            throw new InvalidOperationException("the consumer is already being read; create one consumer per reader, or raise its concurrency");
         }
 
         membership?.Start();

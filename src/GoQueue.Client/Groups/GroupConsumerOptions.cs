@@ -157,25 +157,25 @@ public sealed record GroupConsumerOptions
     {
         OptionMistakes mistakes = new();
         mistakes.Unless(!string.IsNullOrEmpty(Group), $"{nameof(Group)} is empty");
-        mistakes.Unless(Topics.Count > 0 && Topics.All(topic => !string.IsNullOrEmpty(topic)), $"{nameof(Topics)} names no topic, or an empty one");
-        mistakes.Unless(Enum.IsDefined(Type), $"{nameof(Type)} {(int)Type} does not exist");
-        mistakes.Unless(Start.Kind is StartKind.Earliest or StartKind.Latest, $"{nameof(Start)} must be earliest or latest; to begin elsewhere, reset the offsets of the group first");
+        mistakes.Unless(Topics.Count > 0 && Topics.All(topic => !string.IsNullOrEmpty(topic)), $"{nameof(Topics)} is empty or contains an empty name");
+        mistakes.Unless(Enum.IsDefined(Type), $"{nameof(Type)} {(int)Type} is not a valid value");
+        mistakes.Unless(Start.Kind is StartKind.Earliest or StartKind.Latest, $"{nameof(Start)} must be earliest or latest; to start elsewhere, reset the group's offsets first");
         mistakes.Unless(
             Visibility is not { } visibility || (visibility >= TimeSpan.FromSeconds(1) && visibility <= TimeSpan.FromHours(12)),
-            $"{nameof(Visibility)} is {Visibility}, it must lie between 1 s and 12 hours");
-        mistakes.Unless(Visibility is null || !IsExclusive, $"{nameof(Visibility)} is for shared groups; in an exclusive one messages stay with the owner of their partition");
+            $"{nameof(Visibility)} is {Visibility}; it must be between 1 s and 12 hours");
+        mistakes.Unless(Visibility is null || !IsExclusive, $"{nameof(Visibility)} applies only to shared groups; in an exclusive group, leases last until a rebalance");
         mistakes.Unless(RenewFor >= TimeSpan.Zero, $"{nameof(RenewFor)} is negative");
         mistakes.UnlessBetween(PrefetchMessages, 1, 10_000, nameof(PrefetchMessages));
         mistakes.UnlessBetween(PrefetchBytes, 64 << 10, 1 << 30, nameof(PrefetchBytes));
         mistakes.UnlessBetween(MaxDecompressedBytes, 64 << 10, 1 << 30, nameof(MaxDecompressedBytes));
         mistakes.UnlessBetween(Concurrency, 1, 10_000, nameof(Concurrency));
-        mistakes.Unless(Enum.IsDefined(Order), $"{nameof(Order)} {(int)Order} does not exist");
-        mistakes.Unless(Enum.IsDefined(Assignor), $"{nameof(Assignor)} {(int)Assignor} does not exist");
+        mistakes.Unless(Enum.IsDefined(Order), $"{nameof(Order)} {(int)Order} is not a valid value");
+        mistakes.Unless(Enum.IsDefined(Assignor), $"{nameof(Assignor)} {(int)Assignor} is not a valid value");
         mistakes.UnlessDuration(StopTimeout, nameof(StopTimeout));
         mistakes.Unless(
-            SessionTimeout >= TimeSpan.FromSeconds(1) && SessionTimeout <= TimeSpan.FromMinutes(30), $"{nameof(SessionTimeout)} is {SessionTimeout}, it must lie between 1 s and 30 minutes");
-        mistakes.Unless(InstanceId is not "", $"{nameof(InstanceId)} is empty; leave it null for a member without one");
-        mistakes.Unless(IsExclusive || (!AutoCommit && InstanceId is null && OnRebalance is null), $"{nameof(AutoCommit)}, {nameof(InstanceId)} and {nameof(OnRebalance)} are for exclusive groups");
+            SessionTimeout >= TimeSpan.FromSeconds(1) && SessionTimeout <= TimeSpan.FromMinutes(30), $"{nameof(SessionTimeout)} is {SessionTimeout}; it must be between 1 s and 30 minutes");
+        mistakes.Unless(InstanceId is not "", $"{nameof(InstanceId)} is empty; leave it null for a dynamic member");
+        mistakes.Unless(IsExclusive || (!AutoCommit && InstanceId is null && OnRebalance is null), $"{nameof(AutoCommit)}, {nameof(InstanceId)} and {nameof(OnRebalance)} apply only to exclusive groups");
         mistakes.UnlessDuration(AutoCommitInterval, nameof(AutoCommitInterval));
         mistakes.Throw(nameof(GroupConsumerOptions));
     }

@@ -20,7 +20,7 @@ internal static class SettleRequest
             "/goqueue.v1.Groups/" + method, request, static answer => GroupsAckResponse.Parser.ParseFrom(answer.Span).Results, longest, cancellationToken).ConfigureAwait(false);
         return results.Count == parts.Length
             ? results
-            : throw new GoQueueException(ErrorCode.Internal, $"the server answered {results.Count} results for {parts.Length} leases");
+            : throw new GoQueueException(ErrorCode.Internal, $"the server returned {results.Count} results for {parts.Length} leases");
     }
 
     private static (string Method, IMessage Request) Of(string group, SettleOrder order, List<PartitionLeases> leases)

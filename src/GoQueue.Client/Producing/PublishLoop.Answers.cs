@@ -21,7 +21,7 @@ internal sealed partial class PublishLoop
             link.ConnectFailures = 0;
             if (!link.Outstanding.Remove(answer.Correlation, out ProducerBatch? batch))
             {
-                call.Break(new GoQueueException(ErrorCode.Internal, $"the server answered correlation {answer.Correlation}, which was not sent or answered before"));
+                call.Break(new GoQueueException(ErrorCode.Internal, $"the server responded to correlation id {answer.Correlation}, which is not in flight"));
             }
             else if (batch is not null)
             {
@@ -75,15 +75,15 @@ internal sealed partial class PublishLoop
 
     private GoQueueException RefusalOf(PartitionQueue partition, ProducerBatch batch, Error error, int sequence)
     {
-        string what = $"{batch.Count} messages to partition {partition.Index} of topic '{partition.Topic}' were refused: {error.Detail}";
+        string what = $"{batch.Count} messages to partition {partition.Index} of topic '{partition.Topic}' were rejected: {error.Detail}";
         if (error.Code == ErrorCode.DuplicateSequence)
         {
-            return new GoQueueException(ErrorCode.OutcomeUnknown, $"{what}. Later messages were stored meanwhile, so whether these are cannot be told");
+            return new GoQueueException(ErrorCode.OutcomeUnknown, $"{what}. Later messages have since been stored, so it is unknown whether these were stored");
         }
 
         return error.Code == ErrorCode.OutOfOrderSequence
-            ? new GoQueueException(error.Code, $"{what}. They begin at sequence {sequence} and everything before was acknowledged, so the broker has lost acknowledged messages of this partition; these were not stored")
-            : new GoQueueException(error.Code, batch.MayBeStored ? $"{what}. They were sent before, and whether that was stored is not known" : what);
+            ? new GoQueueException(error.Code, $"{what}. They start at sequence {sequence} and all earlier messages were acknowledged, so the broker has lost acknowledged messages of this partition; these were not stored")
+            : new GoQueueException(error.Code, batch.MayBeStored ? $"{what}. An earlier attempt may have been stored" : what);
     }
 
     private void Retried(PartitionQueue partition, in PublishAnswer answer, long now)

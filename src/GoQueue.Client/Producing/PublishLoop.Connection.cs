@@ -44,7 +44,7 @@ internal sealed partial class PublishLoop
                 return present;
             }
 
-            GiveUp(partition, present, new GoQueueException(ErrorCode.NotLeader, $"{present.Address.Authority} does not lead the partition any more"));
+            GiveUp(partition, present, new GoQueueException(ErrorCode.NotLeader, $"{present.Address.Authority} is no longer the partition leader"));
             if (present.Unblock(partition))
             {
                 ready.Enqueue(partition); // else it would wait until the old leader can be reached
@@ -163,7 +163,7 @@ internal sealed partial class PublishLoop
             {
                 ProducerBatch batch = window.Batches[0];
                 window.Abandon(batch);
-                Fail(batch, new GoQueueException(ErrorCode.OutcomeUnknown, $"the connection broke while {batch.Count} messages to topic '{partition.Topic}' were on their way: {because.Detail}"));
+                Fail(batch, new GoQueueException(ErrorCode.OutcomeUnknown, $"the connection failed while {batch.Count} messages to topic '{partition.Topic}' were in flight: {because.Detail}"));
             }
         }
 
@@ -190,7 +190,7 @@ internal sealed partial class PublishLoop
         }
         catch (Exception problem)
         {
-            GoQueueException failure = problem as GoQueueException ?? new GoQueueException(ErrorCode.Internal, $"asking for an identity failed: {problem.Message}", problem);
+            GoQueueException failure = problem as GoQueueException ?? new GoQueueException(ErrorCode.Internal, $"requesting a producer id failed: {problem.Message}", problem);
             Post(() =>
             {
                 isAskingIdentity = false;

@@ -77,7 +77,7 @@ internal sealed partial class PublishLoop
             if (batch.IsOutstanding && now - batch.SentAt >= context.Client.RequestTimeout.Ticks)
             {
                 partition.Link!.Call?.Break(new GoQueueException(
-                    ErrorCode.Timeout, $"a batch to partition {batch.Partition.Index} of topic '{batch.Partition.Topic}' was not answered within {context.Client.RequestTimeout.TotalSeconds} s"));
+                    ErrorCode.Timeout, $"a batch to partition {batch.Partition.Index} of topic '{batch.Partition.Topic}' got no response within {context.Client.RequestTimeout.TotalSeconds} s"));
                 return;
             }
         }
@@ -87,10 +87,10 @@ internal sealed partial class PublishLoop
     {
         PartitionQueue partition = batch.Partition;
         string outcome = batch.IsOutstanding || batch.MayBeStored
-            ? $"they were sent {batch.Attempts} times, and whether they are stored is not known"
-            : "they are certainly not stored";
-        string problem = partition.LastProblem.Code != ErrorCode.None ? $"; the last answer was {partition.LastProblem}"
-            : lastFailure is not null ? $"; the last problem was {ErrorCodes.Name(lastFailure.Code)}: {lastFailure.Detail}"
+            ? $"they were sent {batch.Attempts} times and may have been stored"
+            : "they were not stored";
+        string problem = partition.LastProblem.Code != ErrorCode.None ? $"; the last response was {partition.LastProblem}"
+            : lastFailure is not null ? $"; the last error was {ErrorCodes.Name(lastFailure.Code)}: {lastFailure.Detail}"
             : "";
         return new GoQueueException(
             ErrorCode.Timeout,

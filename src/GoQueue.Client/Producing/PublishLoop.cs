@@ -122,7 +122,7 @@ internal sealed partial class PublishLoop
         }
         catch (Exception fault)
         {
-            end = new GoQueueException(ErrorCode.Internal, $"the producer stopped because of a fault of its own: {fault.Message}", fault);
+            end = new GoQueueException(ErrorCode.Internal, $"the producer stopped because of an internal error: {fault.Message}", fault);
         }
 
         await EndAsync(end).ConfigureAwait(false);

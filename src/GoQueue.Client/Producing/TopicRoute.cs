@@ -103,8 +103,8 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
 
         lock (gate)
         {
-            Expire(waiting, now, destination is null ? $"what the broker knows about topic '{topic}' did not arrive" : $"the buffer of {context.Memory.Limit} bytes stayed full");
-            Expire(holds.SelectMany(static hold => hold.Sends), now, $"partitions were added to topic '{topic}', and older messages of the keys that moved were not settled");
+            Expire(waiting, now, destination is null ? $"the metadata of topic '{topic}' did not arrive" : $"no space became available in the {context.Memory.Limit}-byte buffer");
+            Expire(holds.SelectMany(static hold => hold.Sends), now, $"partitions were added to topic '{topic}', and earlier messages of the moved keys did not complete");
         }
 
         Pump();
@@ -229,7 +229,7 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
         {
             return target.Queues.TryGetValue(wanted, out PartitionQueue? queue)
                 ? queue
-                : throw new GoQueueException(ErrorCode.UnknownPartition, $"topic '{topic}' has no partition {wanted}, it has {target.Layout.Partitions.Length}");
+                : throw new GoQueueException(ErrorCode.UnknownPartition, $"topic '{topic}' has no partition {wanted}; its partition count is {target.Layout.Partitions.Length}");
         }
 
         int partition = message.Key is { } key ? target.Layout.PartitionOf(key.Span)
@@ -317,7 +317,7 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
             {
                 if (failure is not GoQueueException { IsRetriable: true })
                 {
-                    Fail(failure as GoQueueException ?? new GoQueueException(ErrorCode.Internal, $"asking about topic '{topic}' failed: {failure.Message}", failure));
+                    Fail(failure as GoQueueException ?? new GoQueueException(ErrorCode.Internal, $"fetching the metadata of topic '{topic}' failed: {failure.Message}", failure));
                     return;
                 }
 

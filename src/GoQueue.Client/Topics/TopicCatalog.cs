@@ -118,7 +118,7 @@ internal sealed class TopicCatalog : IAsyncDisposable
             if (said.Topics.Count == 0)
             {
                 throw said.DeniedTopics.Count > 0
-                    ? new GoQueueException(ErrorCode.PermissionDenied, $"this client may not see topic '{topic}', whether or not it exists")
+                    ? new GoQueueException(ErrorCode.PermissionDenied, $"this client is not authorized to access topic '{topic}', which may or may not exist")
                     : new GoQueueException(ErrorCode.UnknownTopic, $"no topic is named '{topic}'");
             }
 

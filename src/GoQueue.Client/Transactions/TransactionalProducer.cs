@@ -29,7 +29,7 @@ internal sealed class TransactionalProducer : IAsyncDisposable
     {
         if (!underWay.IsEmpty)
         {
-            await producer.LeaveTransactionAsync(new GoQueueException(ErrorCode.TransactionEnded, "the transaction was ended before the message was acknowledged")).ConfigureAwait(false);
+            await producer.LeaveTransactionAsync(new GoQueueException(ErrorCode.TransactionEnded, "the transaction ended before the message was acknowledged")).ConfigureAwait(false);
             underWay.Clear(); // calls whose messages were not all taken
         }
     }

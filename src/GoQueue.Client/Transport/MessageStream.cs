@@ -144,5 +144,5 @@ internal sealed class MessageStream(Stream body, int maxMessageBytes) : IDisposa
     }
 
     /// <summary>The connection ended within a message.</summary>
-    public static GoQueueException Cut(Exception? cause) => new(ErrorCode.Unreachable, "the connection ended within a message", cause);
+    public static GoQueueException Cut(Exception? cause) => new(ErrorCode.Unreachable, "the connection closed in the middle of a message", cause);
 }

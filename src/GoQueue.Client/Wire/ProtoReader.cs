@@ -29,20 +29,20 @@ internal ref struct ProtoReader(ReadOnlySpan<byte> message)
     }
 
     /// <summary>The value of a number field.</summary>
-    public ulong Number() => wireType == 0 ? Varint() : throw Malformed($"field {Field} has wire type {wireType}, a number was expected");
+    public ulong Number() => wireType == 0 ? Varint() : throw Malformed($"field {Field} has wire type {wireType}; expected a varint");
 
     /// <summary>The content of a field of bytes, text or a message.</summary>
     public ReadOnlySpan<byte> Bytes()
     {
         if (wireType != 2)
         {
-            throw Malformed($"field {Field} has wire type {wireType}, bytes were expected");
+            throw Malformed($"field {Field} has wire type {wireType}; expected bytes");
         }
 
         ulong length = Varint();
         if (length > (ulong)(message.Length - at))
         {
-            throw Malformed($"field {Field} claims {length} bytes, {message.Length - at} are left");
+            throw Malformed($"field {Field} declares {length} bytes, but only {message.Length - at} remain");
         }
 
         BytesStart = at;
@@ -74,7 +74,7 @@ internal ref struct ProtoReader(ReadOnlySpan<byte> message)
 
     private void Advance(int count)
     {
-        at = count <= message.Length - at ? at + count : throw Malformed($"field {Field} is cut");
+        at = count <= message.Length - at ? at + count : throw Malformed($"field {Field} is truncated");
     }
 
     private ulong Varint()
@@ -84,7 +84,7 @@ internal ref struct ProtoReader(ReadOnlySpan<byte> message)
         {
             if (at == message.Length)
             {
-                throw Malformed("a number is cut");
+                throw Malformed("a varint is truncated");
             }
 
             byte next = message[at++];
@@ -95,7 +95,7 @@ internal ref struct ProtoReader(ReadOnlySpan<byte> message)
             }
         }
 
-        throw Malformed("a number has more than ten bytes");
+        throw Malformed("a varint has more than ten bytes");
     }
 
     private static GoQueueException Malformed(string problem) => new(ErrorCode.MalformedRequest, $"the server's message cannot be read: {problem}");

@@ -64,7 +64,7 @@ public sealed class CertificateCommandTests : IDisposable
         Assert.Contains("https://127.0.0.1:1", (await cli.RunAsync("topic", "list")).Error, StringComparison.Ordinal);
         CommandOutcome mixed = await cli.RunAsync("topic", "list", "--tls-cert", Path.Combine(folder.Path, "server.pem"), "--tls-key", Path.Combine(folder.Path, "me.key"));
         Assert.Equal(2, mixed.Code);
-        Assert.Contains("does not belong to the certificate", mixed.Error, StringComparison.Ordinal);
+        Assert.Contains("does not match the certificate", mixed.Error, StringComparison.Ordinal);
         Assert.Equal(0, (await cli.RunAsync("context", "set", "prod", "--default-output", "json")).Code);
         Assert.Contains(ca, (await cli.RunAsync("context", "list", "-o", "json")).Text, StringComparison.Ordinal);
         cli.Variables["GOQUEUE_CLI_TLS_CA"] = "missing.pem";

@@ -25,7 +25,7 @@ public sealed class TruncationTests
             Assert.Equal(ErrorCode.LogTruncated, failure.Code);
             Assert.False(failure.IsRetriable);
             Assert.Equal(new LogTruncation("t", 0, ReadTo: 4, DivergesAt: 1, LastEpoch: 1), failure.Truncation);
-            Assert.Contains("from offset 1 on", failure.Message, StringComparison.Ordinal);
+            Assert.Contains("truncated the log at offset 1;", failure.Message, StringComparison.Ordinal);
         }
 
         GoQueueException again = await Assert.ThrowsAsync<GoQueueException>(async () => await consumer.ReadAsync().FirstAsync());
@@ -151,7 +151,7 @@ public sealed class TruncationTests
         else
         {
             GoQueueException failure = await Assert.ThrowsAsync<GoQueueException>(async () => await messages.MoveNextAsync());
-            Assert.Contains("was deleted and made again", failure.Message, StringComparison.Ordinal);
+            Assert.Contains("was deleted and re-created", failure.Message, StringComparison.Ordinal);
             told.Add(failure.Truncation!.Value);
         }
 

@@ -66,7 +66,7 @@ public sealed class LimitTests
         GoQueueException late = await Assert.ThrowsAsync<GoQueueException>(() => waits);
 
         Assert.Equal(ErrorCode.Timeout, late.Code);
-        Assert.Contains("the buffer of 65536 bytes stayed full within 5 s; the message was not sent", late.Message, StringComparison.Ordinal);
+        Assert.Contains("no space became available in the 65536-byte buffer within 5 s; the message was not sent", late.Message, StringComparison.Ordinal);
         gate.SetResult();
         await Task.WhenAll(accepted);
     }
@@ -128,7 +128,7 @@ public sealed class LimitTests
         GoQueueException late = await FailsWithTime(fixture, first);
 
         Assert.Equal(ErrorCode.Timeout, late.Code);
-        Assert.Contains("whether they are stored is not known", late.Message, StringComparison.Ordinal);
+        Assert.Contains("times and may have been stored", late.Message, StringComparison.Ordinal);
         Assert.Equal(["first"], stored[0].Values()); // it was
         Assert.Equal(1, (await producer.SendAsync("t", ProducerMessage.OfText("k", "second"))).Offset); // under a new epoch
         Assert.Equal([0, 1], stored[0].Headers().Select(header => (int)header.Epoch));
@@ -153,7 +153,7 @@ public sealed class LimitTests
         GoQueueException late = await FailsWithTime(fixture, sent);
 
         Assert.Equal(ErrorCode.Timeout, late.Code);
-        Assert.Contains("they are certainly not stored", late.Message, StringComparison.Ordinal);
+        Assert.Contains("they were not stored", late.Message, StringComparison.Ordinal);
         Assert.Contains("METADATA_UNAVAILABLE", late.Message, StringComparison.Ordinal);
         Assert.Equal(0, producer.Statistics.BufferedBytes);
     }

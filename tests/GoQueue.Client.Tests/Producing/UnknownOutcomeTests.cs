@@ -25,7 +25,7 @@ public sealed class UnknownOutcomeTests
 
         Assert.Equal(["before", "first", "second"], stored[0].Values());
         Assert.Equal(2, (await second).Offset);
-        Assert.Contains("whether they are stored is not known", (await Assert.ThrowsAsync<GoQueueException>(() => first)).Message, StringComparison.Ordinal);
+        Assert.Contains("times and may have been stored", (await Assert.ThrowsAsync<GoQueueException>(() => first)).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -40,7 +40,7 @@ public sealed class UnknownOutcomeTests
 
         Assert.Equal(["before", "first", "second"], stored[0].Values());
         Assert.Equal(2, (await second).Offset);
-        Assert.Contains("whether that was stored is not known", (await Assert.ThrowsAsync<GoQueueException>(() => first)).Message, StringComparison.Ordinal);
+        Assert.Contains("An earlier attempt may have been stored", (await Assert.ThrowsAsync<GoQueueException>(() => first)).Message, StringComparison.Ordinal);
     }
 
     /// <summary>The second is 20 s younger than the first, and each has a minute.</summary>

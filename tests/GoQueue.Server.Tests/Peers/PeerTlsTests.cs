@@ -74,7 +74,7 @@ public sealed class PeerTlsTests : IDisposable
         using TestAuthority authority = new(folder.Path, "prod");
         (string certificate, _) = authority.Write("a");
         (_, string key) = authority.Write("b");
-        Assert.Contains("does not belong", Refusal(certificate, key, authority.File), StringComparison.Ordinal);
+        Assert.Contains("does not match the certificate", Refusal(certificate, key, authority.File), StringComparison.Ordinal);
         Assert.Contains("does not exist", Refusal(certificate, Path.Combine(folder.Path, "missing.key"), authority.File), StringComparison.Ordinal);
         Assert.Contains("no certificate", Refusal(certificate, Path.ChangeExtension(certificate, "key"), key), StringComparison.Ordinal);
     }
@@ -116,7 +116,7 @@ public sealed class PeerTlsTests : IDisposable
         File.WriteAllText(files[2], old.Certificate.ExportCertificatePem()); // an authority that did not make the certificate
         tls.Source.Look(log);
         tls.Source.Look(log);
-        Assert.Contains("does not lead to a trusted authority", tls.Source.Problem, StringComparison.Ordinal);
+        Assert.Contains("does not chain to a trusted CA", tls.Source.Problem, StringComparison.Ordinal);
         Assert.True((await a.ProbeAsync("127.0.0.1", b.Endpoint.Port, CancellationToken.None)).IsOk);
     }
 
@@ -151,7 +151,7 @@ public sealed class PeerTlsTests : IDisposable
             Assert.Equal(0, received);
         }
 
-        await Eventually.TrueAsync(() => nodes.Log.About("no certificate was presented").Length > 0 && nodes.Log.About("does not lead to a trusted authority").Length > 0, "the log says why");
+        await Eventually.TrueAsync(() => nodes.Log.About("no certificate was presented").Length > 0 && nodes.Log.About("does not chain to a trusted CA").Length > 0, "the log says why");
     }
 
     private string Secret(TestAuthority authority, string name)

@@ -54,7 +54,7 @@ public sealed class ClientTlsTests : IDisposable
         await using TestNode secured = await StartAsync(authority.Write("server"), $"tls.client-ca={authority.File}", "tls.client-certificates=required");
         TlsFiles trusting = new() { Authority = authority.File };
         using TestAuthority stranger = new(folder.Path, "stranger");
-        Assert.Contains("does not lead to a trusted authority; it was issued by 'CN=ca'", await RefusalAsync(secured, "https://localhost", new TlsFiles { Authority = stranger.File }), StringComparison.Ordinal);
+        Assert.Contains("does not chain to a trusted CA; it was issued by 'CN=ca'", await RefusalAsync(secured, "https://localhost", new TlsFiles { Authority = stranger.File }), StringComparison.Ordinal);
         Assert.Contains("requires TLS; use https://", await RefusalAsync(secured, "http://localhost", null), StringComparison.Ordinal);
         Assert.Contains("no certificate was presented", await RefusalAsync(secured, "https://localhost", trusting), StringComparison.Ordinal);
 
@@ -71,10 +71,10 @@ public sealed class ClientTlsTests : IDisposable
     {
         (string certificate, _) = authority.Write("one");
         (_, string key) = authority.Write("two");
-        Assert.Contains("does not belong", Mistake("https://localhost", new TlsFiles { Certificate = certificate, Key = key }), StringComparison.Ordinal);
+        Assert.Contains("does not match the certificate", Mistake("https://localhost", new TlsFiles { Certificate = certificate, Key = key }), StringComparison.Ordinal);
         Assert.Contains("does not exist", Mistake("https://localhost", new TlsFiles { Authority = "nowhere.pem" }), StringComparison.Ordinal);
-        Assert.Contains("belongs to a certificate", Mistake("https://localhost", new TlsFiles { Key = key }), StringComparison.Ordinal);
-        Assert.Contains("write https://", Mistake("localhost", new TlsFiles { Authority = authority.File }), StringComparison.Ordinal);
+        Assert.Contains("was given without a certificate", Mistake("https://localhost", new TlsFiles { Key = key }), StringComparison.Ordinal);
+        Assert.Contains("use https://", Mistake("localhost", new TlsFiles { Authority = authority.File }), StringComparison.Ordinal);
     }
 
     private static string Mistake(string address, TlsFiles files) =>

@@ -52,16 +52,16 @@ public sealed class KeyPairTests : IDisposable
         StoredFile password = StoredFile.Read(Save("password", "geheim \r\n"u8.ToArray()));
         StoredFile wrong = StoredFile.Read(Save("wrong", "x"u8.ToArray()));
         Assert.True(KeyPair.Read(shown, encrypted, password).Certificate.HasPrivateKey);
-        Assert.Contains("name a file that holds its password", Refusal(() => KeyPair.Read(shown, encrypted)), StringComparison.Ordinal);
-        Assert.Contains("wrong does not open the key", Refusal(() => KeyPair.Read(shown, encrypted, wrong)), StringComparison.Ordinal);
+        Assert.Contains("is encrypted: specify a password file", Refusal(() => KeyPair.Read(shown, encrypted)), StringComparison.Ordinal);
+        Assert.Contains("wrong does not decrypt the key", Refusal(() => KeyPair.Read(shown, encrypted, wrong)), StringComparison.Ordinal);
 
         using X509Certificate2 whole = X509Certificate2.CreateFromPemFile(certificate, key);
         StoredFile pfx = StoredFile.Read(Save("server.pfx", whole.Export(X509ContentType.Pfx, "geheim ")));
         Assert.Equal("CN=server", KeyPair.Read(pfx, null, password).Certificate.Subject);
-        Assert.Contains("needs a password", Refusal(() => KeyPair.Read(pfx)), StringComparison.Ordinal);
-        Assert.Contains("wrong does not open", Refusal(() => KeyPair.Read(pfx, null, wrong)), StringComparison.Ordinal);
+        Assert.Contains("requires a password", Refusal(() => KeyPair.Read(pfx)), StringComparison.Ordinal);
+        Assert.Contains("wrong does not decrypt", Refusal(() => KeyPair.Read(pfx, null, wrong)), StringComparison.Ordinal);
         StoredFile keyless = StoredFile.Read(Save("keyless.pfx", X509CertificateLoader.LoadCertificate(whole.RawData).Export(X509ContentType.Pfx)));
-        Assert.Contains("holds no private key", Refusal(() => KeyPair.Read(keyless)), StringComparison.Ordinal);
+        Assert.Contains("contains no private key", Refusal(() => KeyPair.Read(keyless)), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -69,14 +69,14 @@ public sealed class KeyPairTests : IDisposable
     {
         (_, string other) = authority.Write("other");
         StoredFile shown = StoredFile.Read(certificate);
-        Assert.Contains("does not belong to the certificate", Refusal(() => KeyPair.Read(shown, StoredFile.Read(other))), StringComparison.Ordinal);
-        Assert.Contains("holds no private key", Refusal(() => KeyPair.Read(shown)), StringComparison.Ordinal);
-        Assert.Contains("holds no certificate", Refusal(() => KeyPair.Read(StoredFile.Read(key), shown)), StringComparison.Ordinal);
+        Assert.Contains("does not match the certificate", Refusal(() => KeyPair.Read(shown, StoredFile.Read(other))), StringComparison.Ordinal);
+        Assert.Contains("contains no private key", Refusal(() => KeyPair.Read(shown)), StringComparison.Ordinal);
+        Assert.Contains("contains no certificate", Refusal(() => KeyPair.Read(StoredFile.Read(key), shown)), StringComparison.Ordinal);
         Assert.Contains("damaged", Refusal(() => KeyPair.Read(shown, StoredFile.Read(Save("cut.key", File.ReadAllBytes(key)[..80])))), StringComparison.Ordinal);
-        Assert.Contains("holds no certificate", Refusal(() => KeyPair.Read(StoredFile.Read(Save("empty.pem", [])))), StringComparison.Ordinal);
-        Assert.Contains("is a folder", Refusal(() => StoredFile.Read(folder.Path)), StringComparison.Ordinal);
+        Assert.Contains("contains no certificate", Refusal(() => KeyPair.Read(StoredFile.Read(Save("empty.pem", [])))), StringComparison.Ordinal);
+        Assert.Contains("is a directory", Refusal(() => StoredFile.Read(folder.Path)), StringComparison.Ordinal);
         Assert.Contains("does not exist", Refusal(() => StoredFile.Read(Path.Combine(folder.Path, "none"))), StringComparison.Ordinal);
-        Assert.Contains("old form", Refusal(() => KeyPair.Read(shown, StoredFile.Read(Save("old.key", "-----BEGIN EC PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\n"u8.ToArray())))), StringComparison.Ordinal);
+        Assert.Contains("legacy encryption format", Refusal(() => KeyPair.Read(shown, StoredFile.Read(Save("old.key", "-----BEGIN EC PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\n"u8.ToArray())))), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -86,7 +86,7 @@ public sealed class KeyPairTests : IDisposable
         Assert.Null(Flaw(trusted, "good", default, CertificateUse.Client));
         Assert.Contains("expired at", Flaw(trusted, "old", TimeSpan.FromDays(3), CertificateUse.Client), StringComparison.Ordinal);
         Assert.Contains("check the clocks", Flaw(trusted, "early", TimeSpan.FromDays(-3), CertificateUse.Client), StringComparison.Ordinal);
-        Assert.Contains("not meant for this use", Flaw(trusted, "server-only", default, CertificateUse.Server), StringComparison.Ordinal);
+        Assert.Contains("not valid for this usage", Flaw(trusted, "server-only", default, CertificateUse.Server), StringComparison.Ordinal);
         using TestAuthority stranger = new(folder.Path, "stranger");
         Assert.Contains("issued by 'CN=ca'", Flaw(Authorities.Read(StoredFile.Read(stranger.File)), "foreign", default, CertificateUse.Client), StringComparison.Ordinal);
     }

@@ -95,7 +95,7 @@ public sealed class ListenerTlsTests : IDisposable
         (string renewed, string renewedKey) = authority.Write("renewed");
         File.Move(renewed, certificate, overwrite: true);
         LookTwice(source, log);
-        Assert.Contains("does not belong", source.Problem, StringComparison.Ordinal);
+        Assert.Contains("does not match the certificate", source.Problem, StringComparison.Ordinal);
         Assert.Equal("CN=server", (await ShownByAsync(node.Host.Addresses.Http)).Subject);
         Assert.Contains("cannot be used, and the certificate in use expires", await GetAsync(client, $"https://{node.Host.Addresses.Http}/health", HttpVersion.Version11), StringComparison.Ordinal);
         Assert.Contains("goqueue_tls_certificate_refused{section=\"tls\"} 1", await GetAsync(client, $"https://{node.Host.Addresses.Metrics}/metrics", HttpVersion.Version11), StringComparison.Ordinal);
@@ -129,7 +129,7 @@ public sealed class ListenerTlsTests : IDisposable
             foreach (string address in new[] { topics, metrics, call })
             {
                 Assert.Null(await RefusalAsync(address, good));
-                Assert.Contains("does not lead to a trusted authority", await RefusalAsync(address, foreign), StringComparison.Ordinal);
+                Assert.Contains("does not chain to a trusted CA", await RefusalAsync(address, foreign), StringComparison.Ordinal);
                 Assert.Equal(isRequired, (await RefusalAsync(address, null))?.Contains("no certificate was presented", StringComparison.Ordinal) ?? false);
             }
 

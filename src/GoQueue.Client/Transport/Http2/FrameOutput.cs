@@ -39,7 +39,7 @@ internal sealed class FrameOutput(Stream stream, Socket? socket)
             int needed = notedBytes + frames.Length;
             if (needed > MaxNotedBytes)
             {
-                throw new Http2Violation(Http2Error.EnhanceYourCalm, $"{notedBytes} bytes of answers wait to be read, and more are asked for");
+                throw new Http2Violation(Http2Error.EnhanceYourCalm, $"{notedBytes} bytes of replies are unread, and the server requests more");
             }
 
             if (needed > noted.Length)
@@ -171,7 +171,7 @@ internal sealed class FrameOutput(Stream stream, Socket? socket)
         int sent = await to.SendAsync(pieces, SocketFlags.None).ConfigureAwait(false);
         if (sent != bytes)
         {
-            throw new IOException($"the connection took {sent} of {bytes} bytes");
+            throw new IOException($"the connection accepted only {sent} of {bytes} bytes");
         }
     }
 

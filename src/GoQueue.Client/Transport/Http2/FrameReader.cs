@@ -91,7 +91,7 @@ internal sealed class FrameReader(IFrameHandler handler)
         int most = frame.Type == FrameType.Data ? MaxFrameBytes : MaxControlBytes;
         if (frame.Length > most)
         {
-            throw new Http2Violation(Http2Error.FrameSize, $"a frame of type {frame.Type} has {frame.Length} bytes, {most} are accepted");
+            throw new Http2Violation(Http2Error.FrameSize, $"a frame of type {frame.Type} has {frame.Length} bytes; the limit is {most}");
         }
 
         start += FrameHeader.Size;
@@ -175,7 +175,7 @@ internal sealed class FrameReader(IFrameHandler handler)
     {
         if (frame.Length == 0)
         {
-            throw new Http2Violation(Http2Error.FrameSize, "a padded frame has no length of its padding");
+            throw new Http2Violation(Http2Error.FrameSize, "a padded frame has no padding length");
         }
 
         if (end == start)

@@ -25,7 +25,7 @@ internal ref struct HeaderBlock(ReadOnlySpan<byte> block)
             else if ((first & 0xe0) == 0x20)
             {
                 int size = reader.Number(5);
-                Require(size == 0 && headers.Count == 0, $"a table of {size} bytes for earlier headers behind {headers.Count} headers; 0 bytes are allowed, in front");
+                Require(size == 0 && headers.Count == 0, $"a dynamic table size update of {size} bytes follows {headers.Count} headers; it must be 0 and come first");
             }
             else
             {
@@ -39,7 +39,7 @@ internal ref struct HeaderBlock(ReadOnlySpan<byte> block)
 
     private static (string Name, string Value) Known(int index)
     {
-        Require(index > 0 && index <= StaticHeaders.All.Length, $"header {index} of the table, which has {StaticHeaders.All.Length}");
+        Require(index > 0 && index <= StaticHeaders.All.Length, $"header index {index} is outside the table of {StaticHeaders.All.Length} entries");
         return StaticHeaders.All[index - 1];
     }
 
@@ -62,23 +62,23 @@ internal ref struct HeaderBlock(ReadOnlySpan<byte> block)
             }
         }
 
-        throw Malformed("a number has more than 28 bits");
+        throw Malformed("an integer has more than 28 bits");
     }
 
     private string Text()
     {
-        Require(!rest.IsEmpty, "it is cut");
+        Require(!rest.IsEmpty, "the block is truncated");
         bool isCoded = rest[0] >= 0x80;
         int length = Number(7);
-        Require(length <= rest.Length, $"a text of {length} bytes, {rest.Length} are left");
+        Require(length <= rest.Length, $"a string has a length of {length} bytes, but only {rest.Length} remain");
         ReadOnlySpan<byte> text = rest[..length];
         rest = rest[length..];
-        return isCoded ? HuffmanCode.Decode(text) ?? throw Malformed("a text that is not Huffman code") : Encoding.Latin1.GetString(text);
+        return isCoded ? HuffmanCode.Decode(text) ?? throw Malformed("a string has invalid Huffman encoding") : Encoding.Latin1.GetString(text);
     }
 
     private byte Byte()
     {
-        Require(!rest.IsEmpty, "it is cut");
+        Require(!rest.IsEmpty, "the block is truncated");
         byte next = rest[0];
         rest = rest[1..];
         return next;

@@ -31,7 +31,7 @@ internal sealed class Http2Call(Http2Connection connection, IResponseBody body)
         {
             if (ending is { } over)
             {
-                throw new IOException($"the call was over before its request: {over.Message}", over);
+                throw new IOException($"the call ended before its request was sent: {over.Message}", over);
             }
 
             int count = connection.TakeWindow(this, data.Length);
@@ -67,7 +67,7 @@ internal sealed class Http2Call(Http2Connection connection, IResponseBody body)
         {
             if (!isEnd)
             {
-                throw new Http2Violation(Http2Error.Protocol, "trailers do not end their call");
+                throw new Http2Violation(Http2Error.Protocol, "trailers do not end their stream");
             }
 
             foreach ((string name, string value) in headers)

@@ -88,7 +88,7 @@ internal sealed class Http2Channel(GoQueueClientOptions options, Uri address) : 
                 connections.Add(connection);
             }
 
-            return messages.BeginOn(connection, head) ?? throw new IOException("the server takes no calls");
+            return messages.BeginOn(connection, head) ?? throw new IOException("the server is not accepting calls");
         }
         finally
         {

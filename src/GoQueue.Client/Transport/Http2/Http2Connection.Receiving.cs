@@ -98,7 +98,7 @@ internal sealed partial class Http2Connection : IFrameHandler
                 TakeGoAway(BinaryPrimitives.ReadInt32BigEndian(payload) & int.MaxValue, BinaryPrimitives.ReadUInt32BigEndian(payload[4..]));
                 break;
             case FrameType.PushPromise:
-                throw new Http2Violation(Http2Error.Protocol, "the server pushes, which the settings forbid");
+                throw new Http2Violation(Http2Error.Protocol, "the server sent a push although push is disabled");
         }
     }
 
@@ -112,7 +112,7 @@ internal sealed partial class Http2Connection : IFrameHandler
 
         if (isInHeaders ? frame.Type != FrameType.Continuation || frame.Call != headersOf.Call : frame.Type == FrameType.Continuation)
         {
-            throw new Http2Violation(Http2Error.Protocol, $"a frame of type {frame.Type} of call {frame.Call} {(isInHeaders ? $"stands within the headers of call {headersOf.Call}" : "continues nothing")}");
+            throw new Http2Violation(Http2Error.Protocol, $"a frame of type {frame.Type} of call {frame.Call} {(isInHeaders ? $"interrupts the headers of call {headersOf.Call}" : "has no headers to continue")}");
         }
     }
 
@@ -196,7 +196,7 @@ internal sealed partial class Http2Connection : IFrameHandler
                     maxFrameBytes = (int)value;
                     break;
                 case 4 or 5:
-                    throw new Http2Violation(Http2Error.Protocol, $"setting {setting} is {value}");
+                    throw new Http2Violation(Http2Error.Protocol, $"setting {setting} has the invalid value {value}");
             }
         }
     }

@@ -28,7 +28,7 @@ internal sealed partial class Http2Connection
         {
             if (time.GetElapsedTime(Math.Max(received, Volatile.Read(ref idleSince)), now) >= IdleTimeout)
             {
-                Close(new IOException("nobody used the connection"));
+                Close(new IOException("the connection was idle"));
             }
 
             pingedAt = 0;
@@ -37,7 +37,7 @@ internal sealed partial class Http2Connection
         {
             if (time.GetElapsedTime(pingedAt, now) >= PingTimeout)
             {
-                Close(new IOException($"the server did not answer a ping within {PingTimeout.TotalSeconds} s"));
+                Close(new IOException($"the server did not respond to a ping within {PingTimeout.TotalSeconds} s"));
             }
         }
         else if (time.GetElapsedTime(received, now) >= PingAfter)

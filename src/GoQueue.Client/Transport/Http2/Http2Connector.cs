@@ -27,7 +27,7 @@ internal sealed class Http2Connector(GoQueueClientOptions options, Uri address)
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             string time = options.ConnectTimeout.TotalSeconds.ToString(CultureInfo.InvariantCulture);
-            throw new HttpRequestException(HttpRequestError.ConnectionError, $"there was no connection within {time} s");
+            throw new HttpRequestException(HttpRequestError.ConnectionError, $"could not connect within {time} s");
         }
         catch (SocketException refused)
         {
@@ -74,11 +74,11 @@ internal sealed class Http2Connector(GoQueueClientOptions options, Uri address)
         catch (Exception refused) when (refused is not OperationCanceledException)
         {
             await encrypted.DisposeAsync().ConfigureAwait(false);
-            throw new HttpRequestException(HttpRequestError.SecureConnectionError, $"there is no encrypted connection: {refused.Message}", refused);
+            throw new HttpRequestException(HttpRequestError.SecureConnectionError, $"the TLS handshake failed: {refused.Message}", refused);
         }
 
         return encrypted.NegotiatedApplicationProtocol == SslApplicationProtocol.Http2
             ? encrypted
-            : throw new HttpRequestException(HttpRequestError.SecureConnectionError, "the server does not speak HTTP/2 over TLS");
+            : throw new HttpRequestException(HttpRequestError.SecureConnectionError, "the server does not support HTTP/2 over TLS");
     }
 }

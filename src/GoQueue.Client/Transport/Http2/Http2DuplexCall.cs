@@ -19,7 +19,7 @@ internal sealed class Http2DuplexCall(Http2Connector connector, byte[] head, int
         await using (ending.ConfigureAwait(false))
         {
             AnswerBody answers = new(maxAnswerBytes, take, wake);
-            Http2Call begun = answers.BeginOn(connection, head) ?? throw new IOException("the server takes no calls");
+            Http2Call begun = answers.BeginOn(connection, head) ?? throw new IOException("the server is not accepting calls");
             connection.Flush();
             call = begun;
             wake();

@@ -3,7 +3,7 @@ namespace GoQueue.Client.Transport.Http2;
 /// <summary>The server, or something between, does not keep to HTTP/2 as it is understood here. The connection ends, and the next one is left to <see cref="HttpClient"/>.</summary>
 /// <param name="code">Told to the server (RFC 9113, 7).</param>
 /// <param name="detail">What was expected and what was seen.</param>
-internal sealed class Http2Violation(Http2Error code, string detail) : IOException($"the server broke the rules of HTTP/2: {detail}")
+internal sealed class Http2Violation(Http2Error code, string detail) : IOException($"the server violated the HTTP/2 protocol: {detail}")
 {
     public Http2Error Code => code;
 }

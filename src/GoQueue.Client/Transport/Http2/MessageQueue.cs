@@ -113,7 +113,7 @@ internal sealed class MessageQueue(int maxMessageBytes) : IResponseBody
             held += count;
             if (held > Http2Connection.CallWindowBytes)
             {
-                throw new Http2Violation(Http2Error.FlowControl, $"{held} bytes of a call came and {Http2Connection.CallWindowBytes} are allowed");
+                throw new Http2Violation(Http2Error.FlowControl, $"a call received {held} bytes; its flow control window is {Http2Connection.CallWindowBytes}");
             }
 
             if (last is null)

@@ -26,7 +26,7 @@ internal static class ClientTls
         }
         else if (files.Key is not null || files.Password is not null)
         {
-            throw new CertificateException($"{files.Key ?? files.Password} belongs to a certificate, and none is named: name that, too");
+            throw new CertificateException($"{files.Key ?? files.Password} was given without a certificate: also specify the certificate file");
         }
 
         return options;
@@ -40,9 +40,9 @@ internal static class ClientTls
         if (errors != SslPolicyErrors.None)
         {
             string host = (sender as SslStream)?.TargetHostName ?? "the node";
-            throw new CertificateRefusedException(shown is not X509Certificate2 certificate ? $"{host} showed no certificate"
+            throw new CertificateRefusedException(shown is not X509Certificate2 certificate ? $"{host} presented no certificate"
                 : (errors & SslPolicyErrors.RemoteCertificateChainErrors) != 0 && chain is not null ? Authorities.Describe(certificate, chain.ChainStatus)
-                : $"the certificate of {host} is for {NamesOf(certificate)}: reach the node by one of these names, or give it a certificate with this one");
+                : $"the certificate of {host} is for {NamesOf(certificate)}: connect with one of these names, or issue a certificate for this host name");
         }
 
         return errors == SslPolicyErrors.None;
@@ -52,6 +52,6 @@ internal static class ClientTls
     {
         X509SubjectAlternativeNameExtension? names = certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().FirstOrDefault();
         string[] all = [.. names?.EnumerateDnsNames() ?? [], .. names?.EnumerateIPAddresses().Select(static (IPAddress address) => address.ToString()) ?? []];
-        return all.Length > 0 ? string.Join(", ", all) : "no host name at all";
+        return all.Length > 0 ? string.Join(", ", all) : "no host name";
     }
 }
