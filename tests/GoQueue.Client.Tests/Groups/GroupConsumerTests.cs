@@ -268,7 +268,7 @@ public sealed class GroupConsumerTests
 
         string message = Assert.Throws<ArgumentException>(wrong.Validate).Message;
 
-        Assert.All(["Group is empty", "Topics names no topic", "Concurrency is 0", "AutoCommit", "Start must be"], part => Assert.Contains(part, message, StringComparison.Ordinal));
+        Assert.All(["Group is empty", "Topics is empty or contains an empty name", "Concurrency is 0", "AutoCommit", "Start must be"], part => Assert.Contains(part, message, StringComparison.Ordinal));
     }
 
     [Fact]
