@@ -4,53 +4,63 @@ namespace GoQueue.Chaos.Commands;
 internal static class Usage
 {
     public const string Text = """
-        goqueue verify: start a real cluster, break it, and judge what its clients saw.
+        goqueue verify: run a cluster under injected faults and check the client history for anomalies.
 
         usage: goqueue verify [OPTIONS]                  or: goqueue-chaos run [OPTIONS]
-               goqueue verify check HISTORY              judge a history again, or one of another machine
-               goqueue verify mutate HISTORY [OPTIONS]   damage a history in known ways; the checker must see each
-               goqueue verify export HISTORY [OPTIONS]   for other checkers
-               goqueue verify report HISTORY...          the page over one or several histories; --to FILE, default report.html
-               goqueue verify list                       the faults, and what this machine lets us do
+               goqueue verify check HISTORY              check a recorded history
+               goqueue verify mutate HISTORY [OPTIONS]   inject known anomalies into a history to test the checker
+               goqueue verify export HISTORY [OPTIONS]   export a history for other checkers
+               goqueue verify report HISTORY...          generate an HTML report; --to FILE, default report.html
+               goqueue verify list                       list the faults and whether this machine supports them
 
-        A run is one or more trials. Each starts a cluster, lets clients work on it, makes faults happen and takes them back, waits for recovery, reads every partition
-        from every replica, compares the files, and judges the whole history. The last line says valid, invalid or unknown; the exit code is 0, 1 or 2.
+        A run consists of one or more trials. Each trial starts a cluster, runs client workloads, injects and heals faults, and waits
+        for recovery. It then reads every partition from every replica, compares the replicas' files and checks the history.
+        The last line of output is valid, invalid or unknown, with exit code 0, 1 or 2.
 
-        What happens (several may be given; with none of them: one mixture of all faults)
-          --faults A,B,...     each of these faults alone, a trial for each; `all` for every one that this machine allows, `none` for a trial without
-          --pairs N            N pairs of faults that overlap, drawn
-          --mixtures N         N trials in which faults of all kinds are drawn
-          --soak               mixtures with fresh seeds until stopped
-          --per-trial N        so many single faults and pairs one after the other in each trial, instead of a trial for each; the cluster recovers in between
-          --only TRIAL         of all these trials the one of this name: repeats one of an earlier run, with the same --seed
-          --dry-run            name the trials with their faults, and run none
-          --seconds N          length of each trial until the last fault ends; default 60
-          --seed N             repeats the schedule of faults and the choices of the clients; drawn and printed without it
+        Faults (these options can be combined; the default is one trial with a mixture of all faults)
+          --faults A,B,...       one trial per fault; `all` for every supported fault, `none` for a trial without faults
+          --pairs N              N random pairs of overlapping faults
+          --mixtures N           N trials with a random mixture of all faults
+          --soak                 run mixtures with new seeds until stopped
+          --per-trial N          run N single faults or pairs in sequence in each trial; the cluster recovers between them
+          --only TRIAL           run only this trial; with the same --seed, this reproduces a trial of an earlier run
+          --dry-run              list the trials and their faults without running them
+          --seconds N            duration of each trial until its last fault ends; default 60
+          --seed N               random seed for the fault schedule and the workloads; default: a random seed, which is printed
 
-        The cluster
-          --nodes N            3 to 9, default 3; faults that need more get more
-          --set KEY=VALUE      a setting of all nodes, as goqueue-server takes it: --set metadata.engine=dotnext; repeatable
-          --plain              processes on loopback, killed and paused only: what there is without root
-          --bin DIR            folder of goqueue-server; default: beside this program
-          --server PROGRAM     what the nodes run instead of it (goqueue-chaos run only: make chaos-bugs)
-          --attach A,B,...     HTTP addresses of all nodes of a running cluster, n1=http://host:8080,... Its data stay; a topic is made in it
-          --hook DEED=COMMAND  with --attach, how to kill, start, pause, resume, cut or heal a node: --hook kill='ssh {node} pkill -9 goqueue-server'
+        Cluster
+          --nodes N              3 to 9; default 3, or more if a fault requires it
+          --set KEY=VALUE        goqueue-server setting for all nodes, such as metadata.engine=dotnext; repeatable
+          --plain                only kill and pause processes on loopback, as when running without root
+          --bin DIR              directory that contains goqueue-server; default: the directory of this program
+          --server PROGRAM       run this program instead of goqueue-server (goqueue-chaos run only; used by make chaos-bugs)
+          --attach A,B,...       HTTP addresses of all nodes of a running cluster: n1=http://host:8080,...
+                                 The run creates a topic there and keeps the existing data.
+          --hook ACTION=COMMAND  with --attach, the command for kill, start, pause, resume, cut or heal:
+                                 --hook kill='ssh {node} pkill -9 goqueue-server'
 
-        The clients
-          --interface NAME     native (the client library and REST; default), or kafka: a stock Kafka client does log, idempotent, offsets, group and transaction
-          --workloads A,B      of log, idempotent, offsets, register, queue, group, delay, transaction, pipeline, repeat, priority; default all
-          --rate N             messages a second of all senders together; default 200
-          --bytes N            of a message; default 200
-          --topic NAME         default chaos
-          --partitions N       default 3
-          --replicas N         default 3; --min-isr N, default 2
+        Clients
+          --interface NAME       native (the client library and REST; default), or kafka (a standard Kafka client runs the workloads
+                                 log, idempotent, offsets, group and transaction)
+          --workloads A,B        log, idempotent, offsets, register, queue, group, delay, transaction, pipeline, repeat, priority;
+                                 default all
+          --rate N               total messages per second across all producers; default 200
+          --bytes N              message size; default 200
+          --topic NAME           default chaos
+          --partitions N         default 3
+          --replicas N           replication factor; default 3
+          --min-isr N            minimum number of in-sync replicas; default 2
 
         Results
-          --out DIR            default goqueue-chaos/DATE; report.html over all trials, and a folder for each with history.jsonl, report.html and the logs of the nodes
+          --out DIR              default goqueue-chaos/DATE; contains a summary report.html and one directory per trial with
+                                 history.jsonl, report.html and the node logs
 
-        check: --json prints the verdict as JSON. export: --format jepsen (EDN as in jepsen.tests.kafka; default) or intervals (call and return of each register
-        operation, JSON lines); --to FILE. mutate: --seed N, --to FILE for one damaged history; without it every kind is tried and a score printed.
+        Options of the subcommands
+          check   --json prints the verdict as JSON.
+          export  --format jepsen (EDN as used by jepsen.tests.kafka; default) or intervals (invocation and completion of each
+                  register operation, as JSON lines); --to FILE.
+          mutate  --seed N; --to FILE writes one mutated history. Without --to, every kind of mutation is tested and a score is printed.
 
-        Namespaces, disks and processes of a run are its own and are taken away at its end, after Ctrl-C too; what a killed run left behind goes with the next one.
+        A run removes its namespaces, disks and processes when it ends, even after Ctrl-C. If a run is killed, the next run cleans up.
         """;
 }

@@ -17,8 +17,12 @@ internal static class AclCommands
 
     public static void AddTo(CommandTree tree)
     {
-        Command group = tree.AddGroup(null, new Command("acl", "Rules: who may do what to which topics, groups and more."), new CommandText(
-            "What no rule and no role allows is denied, and a rule that denies is stronger than any that allow. Rules for a topic hold for its dead letters too. A * at the end of a name stands for any rest."));
+        Command group = tree.AddGroup(
+            null,
+            new Command("acl", "Manage access control lists (ACLs)."),
+            new CommandText(
+                "A request is denied unless an ACL or a role allows it. A deny ACL overrides every allow ACL. The ACLs of a topic also "
+                + "apply to its dead-letter topic. A name that ends with * matches by prefix."));
         AddAdd(tree, group);
         AddList(tree, group);
         AddRemove(tree, group);
@@ -26,19 +30,26 @@ internal static class AclCommands
     }
 
     private static (Option<string?> User, Option<string[]> Role) Subject(string role) =>
-        (OptionOf.Text("--user", "Whom it is about, as the key, token or certificate names them.", "NAME"), OptionOf.Texts("--role", [], role, "ROLE"));
+        (OptionOf.Text("--user", "User name, as given by the API key, token or client certificate.", "NAME"),
+            OptionOf.Texts("--role", [], role, "ROLE"));
 
-    private static Option<string?>[] Resources() => [.. Kinds.Select(static kind => OptionOf.Text($"--{kind}", kind == "transaction" ? "A transactional id." : $"A {kind}; it need not exist.", "NAME"))];
+    private static Option<string?>[] Resources() =>
+    [
+        .. Kinds.Select(static kind => OptionOf.Text(
+            $"--{kind}", kind == "transaction" ? "Transactional ID." : $"Name of a {kind}. It does not have to exist.", "NAME")),
+    ];
 
     private static void AddAdd(CommandTree tree, Command group)
     {
-        (Option<string?> user, Option<string[]> role) = Subject("Everybody with this role. With neither: everyone.");
-        Option<string[]> allow = OptionOf.Texts("--allow", [], "describe, publish, consume, create, alter, delete or all.", "ACTION");
-        Option<string[]> deny = OptionOf.Texts("--deny", [], "The same, forbidden.", "ACTION");
-        Option<string?> grant = OptionOf.Text("--grant-role", "Give the user this role, instead of allowing actions.", "ROLE");
+        (Option<string?> user, Option<string[]> role) = Subject(
+            "Apply the ACL to all users with this role. Without --user or --role, the ACL applies to all users.");
+        Option<string[]> allow = OptionOf.Texts(
+            "--allow", [], "Action to allow: describe, publish, consume, create, alter, delete or all.", "ACTION");
+        Option<string[]> deny = OptionOf.Texts("--deny", [], "Action to deny. Takes the same values as --allow.", "ACTION");
+        Option<string?> grant = OptionOf.Text("--grant-role", "Grant this role to the user instead of allowing actions.", "ROLE");
         Option<string?>[] resources = Resources();
-        Option<bool> cluster = OptionOf.Flag("--cluster", "The cluster: nodes, where partitions are, settings.");
-        Command command = new("add", "Add a rule for each resource that is named.") { user, role, allow, deny, grant, cluster };
+        Option<bool> cluster = OptionOf.Flag("--cluster", "The cluster resource: nodes, replica assignments and settings.");
+        Command command = new("add", "Add an ACL for each specified resource.") { user, role, allow, deny, grant, cluster };
         Array.ForEach(resources, command.Options.Add);
         PlanOptions plans = PlanOptions.Of(command);
         tree.Add(
@@ -46,9 +57,11 @@ internal static class AclCommands
             command,
             new CommandText(
                 string.Empty,
-                ("goqueue acl add --user billing --allow consume --topic 'orders.*' --group billing", "read topics that begin with orders., as the group billing"),
-                ("goqueue acl add --role interns --deny all --topic salaries", "whatever else allows it"),
-                ("goqueue acl add --user CN-of-a-certificate --grant-role operator", "roles for who comes by certificate")),
+                ("goqueue acl add --user billing --allow consume --topic 'orders.*' --group billing",
+                    "let user billing consume topics that start with orders. in group billing"),
+                ("goqueue acl add --role interns --deny all --topic salaries", "deny access even if another ACL or role allows it"),
+                ("goqueue acl add --user CN-of-a-certificate --grant-role operator",
+                    "grant a role to a user that authenticates with a client certificate")),
             session =>
             {
                 session.Exclusive(allow, deny);
@@ -84,7 +97,9 @@ internal static class AclCommands
 
                 if (request.Rules.Count == 0)
                 {
-                    throw CommandFailure.Usage("the rule names no resource", "add --topic, --group, --transaction, --schema or --cluster; '*' stands for all");
+                    throw CommandFailure.Usage(
+                        "the ACL does not specify a resource",
+                        "add --topic, --group, --transaction, --schema or --cluster; '*' matches all names");
                 }
 
                 return session.WithClientAsync(async client =>
@@ -102,7 +117,7 @@ internal static class AclCommands
 
     private static void AddList(CommandTree tree, Command group) => tree.Add(
         group,
-        new Command("list", "List the rules, the oldest first."),
+        new Command("list", "List ACLs, oldest first."),
         CommandText.None,
         session => session.WithClientAsync(async client =>
         {
@@ -113,9 +128,9 @@ internal static class AclCommands
 
     private static void AddRemove(CommandTree tree, Command group)
     {
-        Argument<long> id = new("id") { Description = "Id of the rule, as `goqueue acl list` shows it." };
-        Option<bool> force = OptionOf.Flag("--force", "Also when no admin is left then.");
-        Command command = new("remove", "Remove a rule.") { id, force };
+        Argument<long> id = new("id") { Description = "ACL ID, as shown by `goqueue acl list`." };
+        Option<bool> force = OptionOf.Flag("--force", "Remove the ACL even if no admin would remain.");
+        Command command = new("remove", "Remove an ACL.") { id, force };
         PlanOptions plans = PlanOptions.Of(command);
         tree.Add(
             group,
@@ -126,7 +141,7 @@ internal static class AclCommands
                 RemoveRuleRequest request = plans.Ask(session, new RemoveRuleRequest { Id = session.Get(id), Force = session.Get(force) });
                 if (!PlanOptions.Show(session, await Removal.RunAsync(client.Access.RemoveRuleAsync(request, session.Cancel), "goqueue acl list")))
                 {
-                    session.Notices.Say($"rule {session.Get(id)} is removed");
+                    session.Notices.Say($"ACL {session.Get(id)} removed");
                 }
 
                 return ExitCode.Ok;
@@ -135,22 +150,29 @@ internal static class AclCommands
 
     private static void AddTest(CommandTree tree, Command group)
     {
-        (Option<string?> user, Option<string[]> role) = Subject("A role that the credential gives.");
-        Option<string?> tenant = OptionOf.Text("--tenant", "The tenant that the credential belongs to. What is its own is called TENANT/NAME.", "NAME");
-        Argument<string> action = new("action") { Description = "describe, publish, consume, create, alter or delete." };
+        (Option<string?> user, Option<string[]> role) = Subject("A role that the credential grants.");
+        Option<string?> tenant = OptionOf.Text(
+            "--tenant", "Tenant of the credential. Specify the tenant's resources as TENANT/NAME.", "NAME");
+        Argument<string> action = new("action") { Description = "Action to test: describe, publish, consume, create, alter or delete." };
         Option<string?>[] resources = Resources();
-        Option<bool> cluster = OptionOf.Flag("--cluster", "The cluster.");
-        Command command = new("test", "Say whether somebody may do something, and which rule decides.") { action, user, role, tenant, cluster };
+        Option<bool> cluster = OptionOf.Flag("--cluster", "The cluster resource.");
+        Command command = new("test", "Check whether a user may perform an action, and show the ACL that decides.")
+        {
+            action, user, role, tenant, cluster,
+        };
         Array.ForEach(resources, command.Options.Add);
         tree.Add(
             group,
             command,
-            new CommandText("The exit code is 0 when it is allowed, 1 when not.", ("goqueue acl test publish --user billing --topic orders", "why billing may or may not")),
+            new CommandText(
+                "The exit code is 0 if the action is allowed and 1 if it is denied.",
+                ("goqueue acl test publish --user billing --topic orders", "show why user billing may or may not publish to orders")),
             session => session.WithClientAsync(async client =>
             {
                 if (Named(session, resources, session.Get(cluster)).ToArray() is not [(string kind, string name)])
                 {
-                    throw CommandFailure.Usage("a test is about one resource", "name one with --topic, --group, --transaction, --schema or --cluster");
+                    throw CommandFailure.Usage(
+                        "exactly one resource is required", "specify one of --topic, --group, --transaction, --schema or --cluster");
                 }
 
                 TestRulesRequest request = new() { User = session.Get(user) ?? string.Empty, Action = session.Get(action), Resource = kind, Name = name };
@@ -184,7 +206,7 @@ internal static class AclCommands
 
     private static ResultTable Table(RepeatedField<AccessRule> rules)
     {
-        ResultTable table = new("ID", "WHO", "RULE", "WHAT", "RESOURCE", "NAME");
+        ResultTable table = new("ID", "PRINCIPAL", "EFFECT", "ACTIONS", "RESOURCE", "NAME");
         foreach (AccessRule rule in rules)
         {
             string who = rule.HasUser ? $"user {rule.User}" : rule.HasRole ? $"role {rule.Role}" : "everyone";

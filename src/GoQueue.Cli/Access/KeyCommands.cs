@@ -15,32 +15,45 @@ internal static class KeyCommands
 {
     public static void AddTo(CommandTree tree)
     {
-        Command group = tree.AddGroup(null, new Command("key", "API keys: who gets into a cluster that asks (auth.enabled)."), new CommandText(
-            "The first key is made by the server, in admin.key of its data directory. A key is shown once, when it is made."));
+        Command group = tree.AddGroup(
+            null,
+            new Command("key", "Manage API keys, which authenticate clients when auth.enabled is set."),
+            new CommandText(
+                "The server creates the first key and writes it to admin.key in its data directory. A key's secret is shown only once, "
+                + "when the key is created."));
         AddCreate(tree, group);
         AddList(tree, group);
         AddRotate(tree, group);
         AddRevoke(tree, group);
     }
 
-    private static Argument<string> Id() => new("id") { Description = "Id of the key, as `goqueue key list` shows it." };
+    private static Argument<string> Id() => new("id") { Description = "Key ID, as shown by `goqueue key list`." };
 
     private static void AddCreate(CommandTree tree, Command group)
     {
-        Argument<string> user = new("user") { Description = "Whom the key stands for: a program, a team or a person." };
-        Option<string[]> roles = OptionOf.Texts("--role", [], "admin, operator, producer, consumer, viewer, or a role that your rules speak of. Without one only rules for the user count.", "ROLE");
-        Option<string?> tenant = OptionOf.Text("--tenant", "Whose names the key means (see goqueue tenant). Default: those that belong to no tenant.", "NAME");
-        Option<string?> certificate = OptionOf.Text("--certificate", "Make no secret: client certificates with this common name stand for the key.", "NAME");
-        Option<TimeSpan?> lifetime = OptionOf.Duration("--expires-in", "Refuse the key after this time. Default never.");
-        Option<string?> file = OptionOf.Text("--write", "Write the key into this new file, which only you can read, instead of showing it.", "FILE");
+        Argument<string> user = new("user") { Description = "User that the key authenticates: an application, a team or a person." };
+        Option<string[]> roles = OptionOf.Texts(
+            "--role",
+            [],
+            "Role to grant: admin, operator, producer, consumer, viewer, or a custom role used in your ACLs. Without a role, only ACLs "
+            + "grant access.",
+            "ROLE");
+        Option<string?> tenant = OptionOf.Text(
+            "--tenant", "Tenant that the key belongs to (see goqueue tenant). Default: no tenant.", "NAME");
+        Option<string?> certificate = OptionOf.Text(
+            "--certificate", "Create no secret. Client certificates with this common name authenticate as the key.", "NAME");
+        Option<TimeSpan?> lifetime = OptionOf.Duration("--expires-in", "Expire the key after this duration. Default: never.");
+        Option<string?> file = OptionOf.Text(
+            "--write", "Write the key to this new file instead of printing it. Only you can read the file.", "FILE");
         tree.Add(
             group,
-            new Command("create", "Make a key and print it, once.") { user, roles, tenant, certificate, lifetime, file },
+            new Command("create", "Create an API key and print it once.") { user, roles, tenant, certificate, lifetime, file },
             new CommandText(
                 string.Empty,
-                ("goqueue key create billing --role producer", "a key that may publish everywhere"),
-                ("goqueue key create billing --tenant acme --role producer --certificate billing.acme", "whoever shows that certificate is billing of tenant acme"),
-                ("goqueue key create ops --role admin --write ops.key", "another admin's key, into a file")),
+                ("goqueue key create billing --role producer", "create a key that can publish to any topic"),
+                ("goqueue key create billing --tenant acme --role producer --certificate billing.acme",
+                    "authenticate that client certificate as user billing of tenant acme"),
+                ("goqueue key create ops --role admin --write ops.key", "create another admin key and write it to a file")),
             session => session.WithClientAsync(async client =>
             {
                 session.Exclusive(certificate, file);
@@ -60,7 +73,9 @@ internal static class KeyCommands
                 {
                     request.Certificate = named;
                     ApiKey key = (await client.Access.CreateKeyAsync(request, session.Cancel)).Key;
-                    session.Notices.Say($"certificates of {named} stand for {key.User} of tenant {key.Tenant} from now on; `goqueue key revoke {key.Id}` ends it");
+                    session.Notices.Say(
+                        $"certificates with common name {named} now authenticate as user {key.User} of tenant {key.Tenant}; revoke them "
+                        + $"with `goqueue key revoke {key.Id}`");
                     return ExitCode.Ok;
                 }
 
@@ -73,7 +88,7 @@ internal static class KeyCommands
 
     private static void AddList(CommandTree tree, Command group) => tree.Add(
         group,
-        new Command("list", "List the keys, without their secrets."),
+        new Command("list", "List API keys without their secrets."),
         CommandText.None,
         session => session.WithClientAsync(async client =>
         {
@@ -91,14 +106,15 @@ internal static class KeyCommands
     private static void AddRotate(CommandTree tree, Command group)
     {
         Argument<string> id = Id();
-        Option<TimeSpan?> overlap = OptionOf.Duration("--overlap", "How long the old key still counts. Default 1d.");
-        Option<string?> file = OptionOf.Text("--write", "Write the key into this new file instead of showing it.", "FILE");
-        Command command = new("rotate", "Make a new key with the same rights; the old one expires after a while.") { id, overlap, file };
+        Option<TimeSpan?> overlap = OptionOf.Duration("--overlap", "How long the old key remains valid. Default: 1d.");
+        Option<string?> file = OptionOf.Text("--write", "Write the key to this new file instead of printing it.", "FILE");
+        Command command = new("rotate", "Replace a key with a new one that has the same permissions.") { id, overlap, file };
         PlanOptions plans = PlanOptions.Of(command);
         tree.Add(
             group,
             command,
-            new CommandText(string.Empty, ("goqueue key rotate Ab3dEf9hIj2L --overlap 1h", "programs have an hour to change over")),
+            new CommandText(
+                string.Empty, ("goqueue key rotate Ab3dEf9hIj2L --overlap 1h", "give applications one hour to switch to the new key")),
             session => session.WithClientAsync(async client =>
             {
                 RotateKeyRequest request = plans.Ask(session, new RotateKeyRequest { Id = session.Get(id) });
@@ -122,8 +138,8 @@ internal static class KeyCommands
     private static void AddRevoke(CommandTree tree, Command group)
     {
         Argument<string> id = Id();
-        Option<bool> force = OptionOf.Flag("--force", "Also when it is the last admin's key.");
-        Command command = new("revoke", "Refuse the key from now on.") { id, force };
+        Option<bool> force = OptionOf.Flag("--force", "Revoke the key even if it is the last admin key.");
+        Command command = new("revoke", "Revoke an API key immediately.") { id, force };
         PlanOptions plans = PlanOptions.Of(command);
         tree.Add(
             group,
@@ -134,7 +150,7 @@ internal static class KeyCommands
                 RevokeKeyRequest request = plans.Ask(session, new RevokeKeyRequest { Id = session.Get(id), Force = session.Get(force) });
                 if (!PlanOptions.Show(session, await Removal.RunAsync(client.Access.RevokeKeyAsync(request, session.Cancel), "goqueue key list")))
                 {
-                    session.Notices.Say($"key {session.Get(id)} is revoked");
+                    session.Notices.Say($"key {session.Get(id)} revoked");
                 }
 
                 return ExitCode.Ok;
@@ -146,12 +162,14 @@ internal static class KeyCommands
         if (target is null)
         {
             session.Results.Write(new CommandResult(ClusterResult.Document(answer), ResultTable.Line(secret)));
-            session.Notices.Say($"key {key.Id} of {key.User}: keep it now, nobody can show it again");
+            session.Notices.Say($"key {key.Id} for user {key.User}: store it now, because it cannot be shown again");
             return;
         }
 
         target.Write(System.Text.Encoding.ASCII.GetBytes(secret + "\n"));
-        session.Notices.Say($"key {key.Id} of {key.User} is in {target.Name}; use it with --key-file, or `goqueue context set NAME --key-file {target.Name}`");
+        session.Notices.Say(
+            $"key {key.Id} for user {key.User} written to {target.Name}; use it with --key-file or `goqueue context set NAME --key-file "
+            + $"{target.Name}`");
     }
 
     private static FileStream? Open(string? path)
@@ -173,7 +191,7 @@ internal static class KeyCommands
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw CommandFailure.Refused($"cannot make the file {path}: {e.Message}", "name a file that does not exist yet, in a folder of yours", e);
+            throw CommandFailure.Refused($"cannot create file {path}: {e.Message}", "specify a new file in a writable directory", e);
         }
     }
 

@@ -16,7 +16,8 @@ internal static class Removal
         }
         catch (GoQueueException refused) when (refused.Code == ErrorCode.PreconditionFailed)
         {
-            throw CommandFailure.Refused(refused.Detail, $"see what there is with `{list}`; --force takes the last admin's away, too", refused);
+            throw CommandFailure.Refused(
+                refused.Detail, $"check the existing entries with `{list}`; use --force to remove the last admin's access", refused);
         }
     }
 }

@@ -8,9 +8,13 @@ internal static class BenchCommands
 {
     public static void AddTo(CommandTree tree)
     {
-        Command group = tree.AddGroup(null, new Command("bench", "Measure a broker: publishing, reading, end-to-end latency, sharing work."), new CommandText(
-            "Every result comes with its conditions: acknowledgements, flush mode, sizes, clients, machine, and with --probe the speed of the disk in the same minute. "
-            + "A figure without them says nothing. Client and broker on one machine share its processors."));
+        Command group = tree.AddGroup(
+            null,
+            new Command("bench", "Benchmark publishing, consuming, end-to-end latency and queues."),
+            new CommandText(
+                "Every result includes its test conditions: acks, flush mode, sizes, clients and hardware. With --probe, it also includes "
+                + "the fsync rate of the disk. Compare results only under equal conditions. A client and a broker on the same machine "
+                + "compete for its CPUs."));
         BenchProduceCommand.AddTo(tree, group);
         BenchConsumeCommand.AddTo(tree, group);
         BenchLatencyCommand.AddTo(tree, group);

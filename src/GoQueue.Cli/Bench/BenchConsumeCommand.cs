@@ -12,16 +12,24 @@ internal sealed class BenchConsumeCommand
     private const long UsualMessages = 1_000_000;
 
     private readonly BenchOptions options = new();
-    private readonly Option<long?> consumers = OptionOf.Whole("--consumers", [], "Readers, each with its own connection and its share of the partitions. Default 1.", "COUNT", 1, 1024);
-    private readonly Option<long?> fanOut = OptionOf.Whole("--fan-out", [], "Read the whole topic this many times at once, each time with consumers of its own. Default 1.", "COUNT", 1, 256);
-    private readonly Option<bool> tail = OptionOf.Flag("--tail", "Read while the messages are written, instead of afterwards from the start.");
-    private readonly Option<string?> rack = OptionOf.Text("--rack", "Read from in-sync replicas in this rack, where there are any, instead of from the leaders.", "NAME");
-    private readonly Option<bool> existing = OptionOf.Flag("--existing", "Write nothing: read what --topic holds.");
+    private readonly Option<long?> consumers = OptionOf.Whole(
+        "--consumers", [], "Number of consumers. Each has its own connection and a share of the partitions. Default: 1.", "COUNT", 1, 1024);
+    private readonly Option<long?> fanOut = OptionOf.Whole(
+        "--fan-out",
+        [],
+        "Read the whole topic this many times concurrently, each time with separate consumers. Default: 1.",
+        "COUNT",
+        1,
+        256);
+    private readonly Option<bool> tail = OptionOf.Flag("--tail", "Consume while the messages are being published, instead of afterwards.");
+    private readonly Option<string?> rack = OptionOf.Text(
+        "--rack", "Read from in-sync replicas in this rack, if there are any, instead of from the leaders.", "NAME");
+    private readonly Option<bool> existing = OptionOf.Flag("--existing", "Publish nothing and consume the existing messages of --topic.");
 
     public static void AddTo(CommandTree tree, Command group)
     {
         BenchConsumeCommand consume = new();
-        Command command = new("consume", "Measure reading: throughput, processor time and allocation per message, and whether every message came once and in order.")
+        Command command = new("consume", "Measure consumer throughput, CPU time and allocation per message.")
         {
             consume.consumers, consume.fanOut, consume.tail, consume.rack, consume.existing,
         };
@@ -34,12 +42,16 @@ internal sealed class BenchConsumeCommand
             group,
             command,
             new CommandText(
-                "It writes --messages (default 1,000,000) first and then reads them from the start; with --tail it reads while they are written, as fast as they come (or at --rate).",
-                ("goqueue bench consume --messages 2000000", "catching up from the start"),
-                ("goqueue bench consume --tail --messages 2000000 --consumers 2", "at the tail, while they are written"),
-                ("goqueue bench consume --tail --rate 50000 --fan-out 10", "ten subscribers of one hot topic, served from the broker's memory"),
-                ("goqueue bench consume --topic orders --existing", "read what a topic holds"),
-                ("goqueue bench consume --topic orders --existing --rack zone-b", "read it from the replicas of one rack")),
+                "The benchmark publishes --messages messages (default: 1,000,000) and then consumes them from the beginning. With --tail, "
+                + "it consumes them while they are being published, at maximum speed or at --rate. It verifies that every message arrives "
+                + "once and in order.",
+                ("goqueue bench consume --messages 2000000", "measure catch-up reads from the beginning"),
+                ("goqueue bench consume --tail --messages 2000000 --consumers 2", "measure tail reads while publishing"),
+                ("goqueue bench consume --tail --rate 50000 --fan-out 10",
+                    "measure ten subscribers of one busy topic, served from the broker's memory"),
+                ("goqueue bench consume --topic orders --existing", "consume an existing topic"),
+                ("goqueue bench consume --topic orders --existing --rack zone-b",
+                    "consume an existing topic from the replicas in one rack")),
             session => session.WithClientAsync(client => consume.RunAsync(session, client)));
     }
 
@@ -48,7 +60,7 @@ internal sealed class BenchConsumeCommand
         session.Exclusive(existing, tail);
         if (session.Get(existing) && !session.IsGiven(options.Topic))
         {
-            throw CommandFailure.Usage("--existing needs --topic", "name the topic to read");
+            throw CommandFailure.Usage("--existing requires --topic", "specify the topic to consume");
         }
 
         await using BenchTopic topic = await options.OpenTopicAsync(session, client);
@@ -132,7 +144,8 @@ internal sealed class BenchConsumeCommand
 
         return complete ? ExitCode.Ok : throw new CommandFailure(
             readers.Messages == 0 ? ExitCode.Refused : ExitCode.PartlyDone,
-            $"{readers.Messages} of {expected?.ToString() ?? "the"} messages were read, or not once and in order",
-            "see `verification` above; with --existing a compacted or expired topic has gaps by design");
+            $"verification failed: read {readers.Messages} of {expected?.ToString() ?? "the"} messages; messages are missing, duplicated "
+            + $"or out of order",
+            "see `verification` above; with --existing, offset gaps are expected in compacted topics and after expiry");
     }
 }

@@ -16,10 +16,13 @@ internal sealed class BenchDelayedCommand
     private static readonly double NanosPerTick = 1e9 / Stopwatch.Frequency;
 
     private readonly BenchOptions options = new();
-    private readonly Option<long?> callers = OptionOf.Whole("--producers", [], "Clients that publish at once, each with its own connection. Default 4.", "COUNT", 1, 1024);
-    private readonly Option<TimeSpan?> dueIn = OptionOf.Duration("--due-in", "When the first message is due, from the start of the publishing. Default 1m.");
-    private readonly Option<double?> dueRate = OptionOf.Rate("--due-rate", "So many messages a second are due from then on. Default 10000.");
-    private readonly Option<bool> publishOnly = OptionOf.Flag("--publish-only", "Do not wait until they are delivered.");
+    private readonly Option<long?> callers = OptionOf.Whole(
+        "--producers", [], "Number of concurrent producers, each with its own connection. Default: 4.", "COUNT", 1, 1024);
+    private readonly Option<TimeSpan?> dueIn = OptionOf.Duration(
+        "--due-in", "Time from the start of publishing until the first message is due. Default: 1m.");
+    private readonly Option<double?> dueRate = OptionOf.Rate(
+        "--due-rate", "Number of messages that become due per second. Default: 10000.");
+    private readonly Option<bool> publishOnly = OptionOf.Flag("--publish-only", "Do not wait for the messages to be delivered.");
 
     private long next;
     private long published;
@@ -27,7 +30,10 @@ internal sealed class BenchDelayedCommand
     public static void AddTo(CommandTree tree, Command group)
     {
         BenchDelayedCommand delayed = new();
-        Command command = new("delayed", "Measure delayed messages: how fast they are published, and how late they are delivered.") { delayed.callers, delayed.dueIn, delayed.dueRate, delayed.publishOnly };
+        Command command = new("delayed", "Measure the publish rate and delivery lateness of delayed messages.")
+        {
+            delayed.callers, delayed.dueIn, delayed.dueRate, delayed.publishOnly,
+        };
         foreach (Option option in delayed.options.OfTopic.Concat([delayed.options.Messages, delayed.options.Size]).Concat(delayed.options.OfMachine))
         {
             command.Options.Add(option);
@@ -37,10 +43,14 @@ internal sealed class BenchDelayedCommand
             group,
             command,
             new CommandText(
-                "Each call publishes 1000 messages that are due all over the time in question, so that they wait in another order than they came in. Then it reads what is delivered: every message must come, once, "
-                + "and never before its time. Lateness counts from when a message was due until it was read. Messages that are due while others are still published disturb each other: choose --due-in long enough.",
-                ("goqueue bench delayed --messages 1000000 --due-in 30s", "a million messages that wait, then 10,000 a second are due"),
-                ("goqueue bench delayed --messages 20000000 --due-in 30d --publish-only --topic later", "many that wait for long")),
+                "Each request publishes 1,000 messages whose delivery times are spread over the whole period, so delivery order differs "
+                + "from publish order. The benchmark then verifies that every message is delivered once and never early. Lateness is the "
+                + "time from when a message is due until it is read. Publishing and delivery compete for resources, so choose a --due-in "
+                + "that is longer than the publishing phase.",
+                ("goqueue bench delayed --messages 1000000 --due-in 30s",
+                    "publish one million delayed messages, then deliver 10,000 per second"),
+                ("goqueue bench delayed --messages 20000000 --due-in 30d --publish-only --topic later",
+                    "build a large backlog of messages that are due in 30 days")),
             session => session.WithClientAsync(client => delayed.RunAsync(session, client)));
     }
 

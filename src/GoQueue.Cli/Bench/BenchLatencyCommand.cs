@@ -12,12 +12,16 @@ internal sealed class BenchLatencyCommand
     private const double UsualRate = 1000;
 
     private readonly BenchOptions options = new();
-    private readonly Option<long?> consumers = OptionOf.Whole("--consumers", [], "Readers, each with its share of the partitions. Default 1.", "COUNT", 1, 1024);
+    private readonly Option<long?> consumers = OptionOf.Whole(
+        "--consumers", [], "Number of consumers, each with a share of the partitions. Default: 1.", "COUNT", 1, 1024);
 
     public static void AddTo(CommandTree tree, Command group)
     {
         BenchLatencyCommand latency = new();
-        Command command = new("latency", "Measure end to end: from when a message is due until a consumer has it, open loop.") { latency.consumers };
+        Command command = new("latency", "Measure end-to-end latency from producer to consumer under an open-loop load.")
+        {
+            latency.consumers,
+        };
         foreach (Option option in latency.options.OfTopic.Concat(latency.options.OfLoad).Concat(latency.options.OfMachine))
         {
             command.Options.Add(option);
@@ -27,8 +31,9 @@ internal sealed class BenchLatencyCommand
             group,
             command,
             new CommandText(
-                "The default is 1000 messages a second for 10 s, sent at once (--linger 0). Sender and reader run in this process, so both latencies share one clock.",
-                ("goqueue bench latency --rate 10000 --duration 30s", "end-to-end latency at 10,000 messages a second")),
+                "By default, the benchmark sends 1,000 messages per second for 10 s with --linger 0. Latency is measured from the "
+                + "scheduled send time of each message. The producer and the consumers run in this process and share one clock.",
+                ("goqueue bench latency --rate 10000 --duration 30s", "measure end-to-end latency at 10,000 messages per second")),
             session => session.WithClientAsync(client => latency.RunAsync(session, client)));
     }
 
@@ -99,7 +104,11 @@ internal sealed class BenchLatencyCommand
 
         GoQueueException? error = load.Recorders.Select(recorder => recorder.Tally.FirstError).FirstOrDefault(first => first is not null);
         return error is null && complete ? ExitCode.Ok : throw (error is null
-            ? new CommandFailure(ExitCode.PartlyDone, $"{readers.Messages} of {load.Acknowledged} messages were read, or not once and in order", "see `verification` above")
+            ? new CommandFailure(
+                ExitCode.PartlyDone,
+                $"verification failed: read {readers.Messages} of {load.Acknowledged} messages; messages are missing, duplicated or out of "
+                + $"order",
+                "see `verification` above")
             : FailureTranslation.OfServer(error, session.Server));
     }
 }

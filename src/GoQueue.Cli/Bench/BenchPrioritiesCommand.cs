@@ -23,7 +23,7 @@ internal sealed class BenchPrioritiesCommand
     public static void AddTo(CommandTree tree, Command group)
     {
         BenchPrioritiesCommand priorities = new();
-        Command command = new("priorities", "Measure the shares that priorities get of a consumer group's deliveries.");
+        Command command = new("priorities", "Measure each priority's share of the deliveries to a consumer group.");
         foreach (Option option in priorities.options.OfTopic.Concat([priorities.options.Messages, priorities.options.Size]).Concat(priorities.options.OfMachine))
         {
             command.Options.Add(option);
@@ -33,8 +33,9 @@ internal sealed class BenchPrioritiesCommand
             group,
             command,
             new CommandText(
-                "It writes as many messages of each priority, one after the other, and takes them as one worker until most of one priority are gone. The shares are to be those of the weights 50, 25, 15, 7 and 3.",
-                ("goqueue bench priorities --messages 1000000", "200,000 of each priority")),
+                "The benchmark publishes the same number of messages for each priority. One worker then consumes until most messages of "
+                + "one priority are delivered. The shares should match the weights 50, 25, 15, 7 and 3.",
+                ("goqueue bench priorities --messages 1000000", "use 200,000 messages per priority")),
             session => session.WithClientAsync(client => priorities.RunAsync(session, client)));
     }
 

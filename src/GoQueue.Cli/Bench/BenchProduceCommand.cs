@@ -16,7 +16,7 @@ internal sealed class BenchProduceCommand
     public static void AddTo(CommandTree tree, Command group)
     {
         BenchProduceCommand produce = new();
-        Command command = new("produce", "Measure publishing: throughput, latency until acknowledged, processor time and allocation per message.");
+        Command command = new("produce", "Measure producer throughput, acknowledgement latency, CPU time and allocation per message.");
         foreach (Option option in produce.options.OfTopic.Concat(produce.options.OfLoad).Concat(produce.options.OfMachine))
         {
             command.Options.Add(option);
@@ -26,10 +26,12 @@ internal sealed class BenchProduceCommand
             group,
             command,
             new CommandText(
-                "Without --rate messages are sent as fast as the client's buffer takes them (saturated); latency then is mostly time in that buffer. "
-                + "With --rate the load is open loop: message n is due at its instant whatever happens, and its latency counts from that instant.",
-                ("goqueue bench produce --duration 30s --producers 2", "the most it can do"),
-                ("goqueue bench produce --rate 100000 --duration 30s --linger 1ms --probe ./goqueue-data -o json", "latency at 100,000 messages a second, with the disk's own speed")),
+                "Without --rate, messages are sent as fast as the client's buffer accepts them, and latency is mostly time spent in that "
+                + "buffer. With --rate, the load is open loop: each message has a scheduled send time, and its latency is measured from "
+                + "that time.",
+                ("goqueue bench produce --duration 30s --producers 2", "measure maximum throughput"),
+                ("goqueue bench produce --rate 100000 --duration 30s --linger 1ms --probe ./goqueue-data -o json",
+                    "measure latency at 100,000 messages per second, and the fsync rate of the disk")),
             session => session.WithClientAsync(client => produce.RunAsync(session, client)));
     }
 
@@ -86,7 +88,7 @@ internal sealed class BenchProduceCommand
     {
         if (session.Interruption.Happened)
         {
-            session.Notices.Say("interrupted; the figures cover what was sent before");
+            session.Notices.Say("interrupted; the results cover the messages sent so far");
             return ExitCode.Interrupted;
         }
 

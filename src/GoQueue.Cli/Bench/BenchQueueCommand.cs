@@ -18,13 +18,17 @@ internal sealed class BenchQueueCommand
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(2);
 
     private readonly BenchOptions options = new();
-    private readonly Option<long?> workers = OptionOf.Whole("--workers", [], "Consumers of the group, each with its own connections. Default 1.", "COUNT", 1, 1024);
-    private readonly Option<bool> tail = OptionOf.Flag("--tail", "Work while the messages are written, instead of afterwards.");
+    private readonly Option<long?> workers = OptionOf.Whole(
+        "--workers", [], "Number of consumers in the group, each with its own connections. Default: 1.", "COUNT", 1, 1024);
+    private readonly Option<bool> tail = OptionOf.Flag("--tail", "Consume while the messages are being published, instead of afterwards.");
 
     public static void AddTo(CommandTree tree, Command group)
     {
         BenchQueueCommand queue = new();
-        Command command = new("queue", "Measure a consumer group: messages taken and acknowledged, and how long an acknowledgement takes.") { queue.workers, queue.tail };
+        Command command = new("queue", "Measure the throughput and acknowledgement latency of a shared consumer group.")
+        {
+            queue.workers, queue.tail,
+        };
         foreach (Option option in queue.options.OfTopic.Concat(queue.options.OfLoad).Concat(queue.options.OfMachine).Where(option => option != queue.options.Duration))
         {
             command.Options.Add(option);
@@ -34,10 +38,12 @@ internal sealed class BenchQueueCommand
             group,
             command,
             new CommandText(
-                "It writes --messages (default 500,000) first, and then every worker takes messages and acknowledges each; the time ends with the last answer. With --tail they work while "
-                + "messages are written, and the way from when one is due until a worker has it is measured, too.",
-                ("goqueue bench queue --messages 1000000", "the most that one worker can do"),
-                ("goqueue bench queue --tail --rate 10000 --messages 100000 --linger 0", "how long messages and acknowledgements take at 10,000 a second")),
+                "The benchmark publishes --messages messages (default: 500,000). The workers then receive and acknowledge every message, "
+                + "and the measurement ends when the broker confirms the last acknowledgement. With --tail, the workers consume during "
+                + "publishing, and end-to-end latency is also measured.",
+                ("goqueue bench queue --messages 1000000", "measure the maximum throughput of one worker"),
+                ("goqueue bench queue --tail --rate 10000 --messages 100000 --linger 0",
+                    "measure delivery and acknowledgement latency at 10,000 messages per second")),
             session => session.WithClientAsync(client => queue.RunAsync(session, client)));
     }
 
@@ -115,7 +121,7 @@ internal sealed class BenchQueueCommand
         }
         catch (GoQueueException e)
         {
-            session.Notices.Say($"the group {group} of this measurement could not be deleted: {e.Detail}");
+            session.Notices.Say($"could not delete benchmark group {group}: {e.Detail}");
         }
     }
 

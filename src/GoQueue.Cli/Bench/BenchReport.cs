@@ -53,7 +53,7 @@ internal sealed class BenchReport
     public CommandResult ToResult()
     {
         JsonObject document = [];
-        ResultTable table = new("WHAT", "VALUE");
+        ResultTable table = new("METRIC", "VALUE");
         foreach (Section section in sections)
         {
             JsonObject map = [];

@@ -14,10 +14,19 @@ internal sealed class BenchTransactionsCommand
     private static readonly double NanosPerTick = 1e9 / Stopwatch.Frequency;
 
     private readonly BenchOptions options = new();
-    private readonly Option<long?> batch = OptionOf.Whole("--messages-per-transaction", [], "Messages of one transaction, spread over the partitions. Default 10.", "COUNT", 1, 10_000);
-    private readonly Option<long?> clients = OptionOf.Whole("--producers", [], "Clients, each with its own connection and transactional id. Default 32.", "COUNT", 1, 1024);
+    private readonly Option<long?> batch = OptionOf.Whole(
+        "--messages-per-transaction",
+        [],
+        "Number of messages per transaction, spread over the partitions. Default: 10.",
+        "COUNT",
+        1,
+        10_000);
+    private readonly Option<long?> clients = OptionOf.Whole(
+        "--producers", [], "Number of producers, each with its own connection and transactional ID. Default: 32.", "COUNT", 1, 1024);
 
-    private readonly Option<bool> compare = OptionOf.Flag("--compare", "Before and after, publish as many messages at a time without transactions, half as long each, and read all with and without looking at what is committed.");
+    private readonly Option<bool> compare = OptionOf.Flag(
+        "--compare",
+        "Also publish without transactions for half the duration before and after the run, and compare committed with uncommitted reads.");
 
     private long committed;
     private long published;
@@ -26,7 +35,10 @@ internal sealed class BenchTransactionsCommand
     public static void AddTo(CommandTree tree, Command group)
     {
         BenchTransactionsCommand transactions = new();
-        Command command = new("transactions", "Measure transactions: how many a second, and how long until one is committed.") { transactions.batch, transactions.clients, transactions.compare };
+        Command command = new("transactions", "Measure transaction throughput and commit latency.")
+        {
+            transactions.batch, transactions.clients, transactions.compare,
+        };
         foreach (Option option in transactions.options.OfTopic.Concat([transactions.options.Duration, transactions.options.WarmUp, transactions.options.Size]).Concat(transactions.options.OfMachine))
         {
             command.Options.Add(option);
@@ -36,9 +48,11 @@ internal sealed class BenchTransactionsCommand
             group,
             command,
             new CommandText(
-                "Each client begins a transaction, publishes its messages in one call, commits, and goes on with the next. At the end the topic is read: every message of a committed transaction must be there, once.",
-                ("goqueue bench transactions --duration 30s", "32 clients, transactions of 10 messages over 3 partitions"),
-                ("goqueue bench transactions --producers 4 --messages-per-transaction 1000 --compare", "large transactions, beside publishing and reading without them")),
+                "Each producer repeatedly begins a transaction, publishes its messages in one request and commits. Finally, the benchmark "
+                + "reads the topic and verifies the number of committed messages.",
+                ("goqueue bench transactions --duration 30s", "run 32 producers with 10 messages per transaction over 3 partitions"),
+                ("goqueue bench transactions --producers 4 --messages-per-transaction 1000 --compare",
+                    "compare large transactions with non-transactional publishing and reading")),
             session => session.WithClientAsync(client => transactions.RunAsync(session, client)));
     }
 

@@ -28,7 +28,10 @@ internal sealed record FlushProbe(long Flushes, double P50Millis, double P99Mill
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw CommandFailure.Refused($"the flush probe cannot write into {folder}: {e.Message}", "name a folder on the broker's disk with --probe DIR, or leave it out", e);
+            throw CommandFailure.Refused(
+                $"the fsync probe cannot write to {folder}: {e.Message}",
+                "specify a directory on the broker's disk with --probe DIR, or omit --probe",
+                e);
         }
     }
 

@@ -17,25 +17,37 @@ internal sealed class CertificateCommands
     /// <summary>A broker on this machine is reached by these without further ado.</summary>
     private static readonly string[] UsualHosts = ["localhost", "127.0.0.1", "::1"];
 
-    private readonly Option<string?> folder = OptionOf.Text("--out", "Folder for the files; made when it does not exist. Default ./goqueue-certificates.", "DIR");
-    private readonly Option<string[]> hosts = OptionOf.Texts("--host", [], "A name or address under which clients reach the nodes, beside localhost and this machine's name.", "NAME");
-    private readonly Option<string[]> clients = OptionOf.Texts("--client", [], "Make a certificate for this client, too.", "NAME");
-    private readonly Option<long?> days = OptionOf.Whole("--days", [], $"How long the certificates last. Default {UsualDays}; the authorities last ten years.", "DAYS", 1, 3650);
-    private readonly Option<bool> overwrite = OptionOf.Flag("--overwrite", "Replace certificates that are there. The authorities stay.");
+    private readonly Option<string?> folder = OptionOf.Text(
+        "--out", "Output directory, created if necessary. Default: ./goqueue-certificates.", "DIR");
+    private readonly Option<string[]> hosts = OptionOf.Texts(
+        "--host",
+        [],
+        "Host name or IP address that clients use to reach the nodes. localhost and this machine's name are always included.",
+        "NAME");
+    private readonly Option<string[]> clients = OptionOf.Texts("--client", [], "Also issue a client certificate with this name.", "NAME");
+    private readonly Option<long?> days = OptionOf.Whole(
+        "--days", [], $"Validity of the certificates in days. Default: {UsualDays}. The CAs are valid for ten years.", "DAYS", 1, 3650);
+    private readonly Option<bool> overwrite = OptionOf.Flag("--overwrite", "Replace existing certificates. Existing CAs are kept.");
 
     public static void AddTo(CommandTree tree)
     {
         CertificateCommands commands = new();
-        Command group = tree.AddGroup(null, new Command("cert", "Certificates for TLS."), CommandText.None);
+        Command group = tree.AddGroup(null, new Command("cert", "Generate TLS certificates."), CommandText.None);
         tree.Add(
             group,
-            new Command("create", "Make a local authority and certificates for nodes and clients.") { commands.folder, commands.hosts, commands.clients, commands.days, commands.overwrite },
+            new Command("create", "Create local certificate authorities (CAs) and issue node and client certificates.")
+            {
+                commands.folder, commands.hosts, commands.clients, commands.days, commands.overwrite,
+            },
             new CommandText(
-                "It writes ca.pem (give it to clients), server.pem for the listeners, nodes-ca.pem and node.pem for what nodes say to each other, and a certificate for each --client; every key is in a file beside its certificate "
-                + "that only you can read. Run it again to add certificates of the same authorities. Whoever has ca.key or nodes-ca.key can make more: keep them away from the nodes.",
-                ("goqueue cert create", "for a broker on this machine"),
-                ("goqueue cert create --host broker1.example --host broker2.example --client billing", "for two nodes and a client"),
-                ("goqueue cert create --host broker1.example --overwrite --days 90", "new certificates of the same authorities")),
+                "The command writes ca.pem (the CA that clients trust), server.pem (for the client listeners), nodes-ca.pem and node.pem "
+                + "(for mTLS between nodes), and one certificate per --client. Each private key is stored next to its certificate in a "
+                + "file that only you can read. Run the command again to issue more certificates from the same CAs. Anyone with ca.key or "
+                + "nodes-ca.key can issue certificates, so do not copy these files to the nodes.",
+                ("goqueue cert create", "issue certificates for a broker on this machine"),
+                ("goqueue cert create --host broker1.example --host broker2.example --client billing",
+                    "issue certificates for two nodes and a client"),
+                ("goqueue cert create --host broker1.example --overwrite --days 90", "renew the certificates with the same CAs")),
             commands.CreateAsync);
     }
 
@@ -48,20 +60,24 @@ internal sealed class CertificateCommands
         string[] people = session.Get(clients) ?? [];
         foreach (string wrong in names.Where(static host => !IPAddress.TryParse(host, out _) && Uri.CheckHostName(host.StartsWith("*.", StringComparison.Ordinal) ? host[2..] : host) != UriHostNameType.Dns))
         {
-            throw CommandFailure.Usage($"'{wrong}' (--host) is not a host name or address", "write it as clients do, without a port, for example broker1.example");
+            throw CommandFailure.Usage(
+                $"'{wrong}' (--host) is not a host name or address",
+                "use the name that clients connect to, without a port, for example broker1.example");
         }
 
         string[] fixedNames = ["ca", "nodes-ca", "server", "node"];
         if (people.FirstOrDefault(name => name.Length == 0 || name.Length > 64 || !name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-') || name[0] == '.' || fixedNames.Contains(name, StringComparer.OrdinalIgnoreCase)) is { } odd)
         {
-            throw CommandFailure.Usage($"'{odd}' (--client) cannot name a certificate", $"use 1 to 64 letters, digits, '.', '_' or '-', and none of {string.Join(", ", fixedNames)}");
+            throw CommandFailure.Usage(
+                $"'{odd}' (--client) is not a valid certificate name",
+                $"use 1 to 64 letters, digits, '.', '_' or '-'; these names are reserved: {string.Join(", ", fixedNames)}");
         }
 
         CertificateFolder files = new(session.Get(folder) ?? "goqueue-certificates", session.Get(overwrite), session.Environment.Time);
         bool isAddition = people.Length > 0 && names.Length == 0 && !session.Get(overwrite) && File.Exists(files.File("server.pem"));
         files.CheckIsFree(isAddition ? people : ["server", "node", .. people]);
         TimeSpan validity = TimeSpan.FromDays(session.Get(days) ?? UsualDays);
-        ResultTable table = new("FILE", "FOR");
+        ResultTable table = new("FILE", "PURPOSE");
         JsonArray document = [];
         if (!isAddition)
         {
@@ -94,10 +110,10 @@ internal sealed class CertificateCommands
     private static void SayNext(Session session, CertificateFolder files, string[] people)
     {
         string program = ProgramName.Find(session.Environment);
-        session.Notices.Say("the key of each is beside it, in a file that only you can read");
+        session.Notices.Say("each private key is next to its certificate, in a file that only you can read");
         session.Notices.Say("next: start a node with");
         session.Notices.Say($"  goqueue-server {string.Join(' ', ServerArguments(files).Select(ShellText.Quote))}");
-        session.Notices.Say("and talk to it with");
+        session.Notices.Say("and connect to it with");
         string own = people.Length == 0 ? string.Empty : $" --tls-cert {ShellText.Quote(files.File(people[0] + ".pem"))} --tls-key {ShellText.Quote(files.File(people[0] + ".key"))}";
         session.Notices.Say($"  {program} topic list --server https://localhost:9000 --tls-ca {ShellText.Quote(files.ClientAuthority)}{own}");
     }

@@ -32,7 +32,9 @@ internal sealed class CertificateFolder(string path, bool mayOverwrite, TimeProv
         string[] taken = mayOverwrite ? [] : [.. names.SelectMany(static name => new[] { $"{name}.pem", $"{name}.key" }).Where(name => System.IO.File.Exists(File(name)))];
         if (taken.Length > 0)
         {
-            throw CommandFailure.Refused($"{string.Join(", ", taken)} in {Path} would be overwritten", "name another folder with --out, or replace them with --overwrite; the authorities stay");
+            throw CommandFailure.Refused(
+                $"{string.Join(", ", taken)} in {Path} would be overwritten",
+                "specify another directory with --out, or replace the files with --overwrite (the CAs are kept)");
         }
     }
 
@@ -59,11 +61,13 @@ internal sealed class CertificateFolder(string path, bool mayOverwrite, TimeProv
                 X509Certificate2 present = KeyPair.Read(StoredFile.Read(File($"{name}.pem")), StoredFile.Read(File($"{name}.key"))).Certificate;
                 return new DateTimeOffset(present.NotAfter) > time.GetUtcNow()
                     ? present
-                    : throw CommandFailure.Refused($"the authority {File($"{name}.pem")} expired", "make new certificates in another folder with --out, and give everybody its ca.pem");
+                    : throw CommandFailure.Refused(
+                        $"the CA certificate {File($"{name}.pem")} has expired",
+                        "create new certificates in another directory with --out, and distribute the new ca.pem to all clients");
             }
             catch (CertificateException unusable)
             {
-                throw CommandFailure.Refused(unusable.Message, "put the file back, or name another folder with --out", unusable);
+                throw CommandFailure.Refused(unusable.Message, "restore the file, or specify another directory with --out", unusable);
             }
         }
 
@@ -82,7 +86,8 @@ internal sealed class CertificateFolder(string path, bool mayOverwrite, TimeProv
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw CommandFailure.Refused($"cannot write into {Path}: {e.Message}", "make the folder writable, or name another with --out", e);
+            throw CommandFailure.Refused(
+                $"cannot write to {Path}: {e.Message}", "make the directory writable, or specify another one with --out", e);
         }
     }
 

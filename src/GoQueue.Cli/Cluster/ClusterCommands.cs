@@ -13,8 +13,12 @@ internal static class ClusterCommands
 {
     public static void AddTo(CommandTree tree)
     {
-        Command group = tree.AddGroup(null, new Command("cluster", "Look at the cluster and change it: nodes, replicas, leaders."), new CommandText(
-            "Any node answers. With -o json or yaml every command prints the same fields as the REST interface below /v1/admin."));
+        Command group = tree.AddGroup(
+            null,
+            new Command("cluster", "Inspect and manage the cluster: nodes, replicas and leaders."),
+            new CommandText(
+                "You can send these commands to any node. With -o json or -o yaml, they print the same fields as the REST API under "
+                + "/v1/admin."));
         AddInfo(tree, group);
         AddHealth(tree, group);
         AddBrokers(tree, group);
@@ -44,10 +48,11 @@ internal static class ClusterCommands
 
     private static string? NextOf(ErrorCode code) => code switch
     {
-        ErrorCode.UnknownNode => "see the nodes with `goqueue cluster brokers`",
-        ErrorCode.PreconditionFailed => "look with `goqueue cluster health` and `goqueue cluster brokers`, then repeat",
+        ErrorCode.UnknownNode => "list the nodes with `goqueue cluster brokers`",
+        ErrorCode.PreconditionFailed => "check `goqueue cluster health` and `goqueue cluster brokers`, then retry",
         ErrorCode.InvalidReplicationFactor => "add a node (see `goqueue cluster add --help`), or lower the topic's --replication-factor",
-        ErrorCode.MetadataUnavailable => "repeat after a moment; if it stays, see with `goqueue cluster health` whether a majority of nodes runs",
+        ErrorCode.MetadataUnavailable =>
+            "retry shortly; if the error persists, check with `goqueue cluster health` that a majority of the voters is running",
         _ => null,
     };
 
@@ -55,8 +60,8 @@ internal static class ClusterCommands
         group,
         new Command("info", "Show the cluster, its controller and its metadata quorum."),
         new CommandText(
-            "MATCH and LAST-CONTACT are known to the controller only; ask it (see CONTROLLER) to see them.",
-            ("goqueue cluster info", "who is there and who decides")),
+            "Only the controller knows MATCH and LAST-CONTACT. To see them, point --server at the controller.",
+            ("goqueue cluster info", "show the controller and the quorum members")),
         session => session.WithClusterAsync(async cluster =>
         {
             session.Results.Write(ClusterResult.Of(await cluster.GetClusterAsync(session.Cancel)));
@@ -65,11 +70,11 @@ internal static class ClusterCommands
 
     private static void AddHealth(CommandTree tree, Command group) => tree.Add(
         group,
-        new Command("health", "Say what is wrong with the cluster, if anything."),
+        new Command("health", "Check the health of the cluster."),
         new CommandText(
-            "The exit code is 0 when nothing is, and 5 when something is.",
-            ("goqueue cluster health", "everything in a glance"),
-            ("goqueue cluster health -o json | jq .healthy", "for a script")),
+            "The exit code is 0 if the cluster is healthy and 5 if it is not.",
+            ("goqueue cluster health", "show a health summary"),
+            ("goqueue cluster health -o json | jq .healthy", "check health in a script")),
         session => session.WithClusterAsync(async cluster =>
         {
             GetClusterHealthResponse health = await cluster.GetHealthAsync(session.Cancel);
@@ -84,8 +89,8 @@ internal static class ClusterCommands
 
     private static void AddBrokers(CommandTree tree, Command group) => tree.Add(
         group,
-        new Command("brokers", "List the nodes, with what they keep and lead."),
-        new CommandText(string.Empty, ("goqueue cluster brokers", "one line for each node")),
+        new Command("brokers", "List the nodes with their replica and leader counts."),
+        new CommandText(string.Empty, ("goqueue cluster brokers", "show one line per node")),
         session => session.WithClusterAsync(async cluster =>
         {
             session.Results.Write(ClusterResult.Of(await cluster.ListBrokersAsync(session.Cancel)));
@@ -94,7 +99,7 @@ internal static class ClusterCommands
 
     private static void AddEvents(CommandTree tree, Command group) => tree.Add(
         group,
-        new Command("events", "List the choices that may have cost acknowledged messages, oldest first."),
+        new Command("events", "List events that may have lost acknowledged messages, such as unclean elections, oldest first."),
         CommandText.None,
         session => session.WithClusterAsync(async cluster =>
         {
@@ -104,20 +109,22 @@ internal static class ClusterCommands
 
     private static void AddPartitions(CommandTree tree, Command group)
     {
-        Option<string?> topic = OptionOf.Text("--topic", "Only this topic.", "NAME");
-        Option<string?> node = OptionOf.Text("--node", "Only those with a replica on this node.", "ID");
-        Option<bool> offline = OptionOf.Flag("--offline", "Only those that nobody leads.");
-        Option<bool> underReplicated = OptionOf.Flag("--under-replicated", "Only those with fewer replicas in sync than there should be.");
-        Option<bool> underMinIsr = OptionOf.Flag("--under-min-isr", "Only those that refuse acks=all.");
-        Option<bool> reassigning = OptionOf.Flag("--reassigning", "Only those that move.");
-        Option<long?> limit = OptionOf.Whole("--limit", [], "Show at most so many. Default all.", "COUNT", 1, int.MaxValue);
+        Option<string?> topic = OptionOf.Text("--topic", "Show only partitions of this topic.", "NAME");
+        Option<string?> node = OptionOf.Text("--node", "Show only partitions with a replica on this node.", "ID");
+        Option<bool> offline = OptionOf.Flag("--offline", "Show only partitions without a leader.");
+        Option<bool> underReplicated = OptionOf.Flag("--under-replicated", "Show only under-replicated partitions.");
+        Option<bool> underMinIsr = OptionOf.Flag(
+            "--under-min-isr", "Show only partitions below their minimum ISR size, which reject acks=all.");
+        Option<bool> reassigning = OptionOf.Flag("--reassigning", "Show only partitions that are being reassigned.");
+        Option<long?> limit = OptionOf.Whole(
+            "--limit", [], "Maximum number of partitions to show. Default: all.", "COUNT", 1, int.MaxValue);
         tree.Add(
             group,
             new Command("partitions", "List partitions with their leaders and replicas.") { topic, node, offline, underReplicated, underMinIsr, reassigning, limit },
             new CommandText(
                 string.Empty,
-                ("goqueue cluster partitions --under-replicated", "what is not safe now"),
-                ("goqueue cluster partitions --node n3 -o json | jq length", "how much is on a node")),
+                ("goqueue cluster partitions --under-replicated", "list partitions with replicas that are out of sync"),
+                ("goqueue cluster partitions --node n3 -o json | jq length", "count the partitions on a node")),
             session => session.WithClusterAsync(async cluster =>
             {
                 ListPartitionsRequest request = new()

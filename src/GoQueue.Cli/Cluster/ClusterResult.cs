@@ -16,10 +16,10 @@ internal static class ClusterResult
     public static CommandResult Of(GetClusterResponse cluster)
     {
         Quorum quorum = cluster.Quorum ?? new Quorum();
-        ResultTable facts = new ResultTable("FACT", "VALUE")
+        ResultTable facts = new ResultTable("PROPERTY", "VALUE")
             .Add("cluster", cluster.HasClusterId ? cluster.ClusterId : "not formed yet")
-            .Add("controller", cluster.HasController ? cluster.Controller : "none known")
-            .Add("answered by", cluster.Node)
+            .Add("controller", cluster.HasController ? cluster.Controller : "unknown")
+            .Add("responding node", cluster.Node)
             .Add("brokers", Text(cluster.Brokers))
             .Add("topics", Text(cluster.Topics))
             .Add("partitions", Text(cluster.Partitions))
@@ -27,8 +27,8 @@ internal static class ClusterResult
             .Add("format level", Text(cluster.FormatLevel))
             .Add("quorum engine", quorum.Engine.Length > 0 ? quorum.Engine : "builtin")
             .Add("quorum term", Text(quorum.Term))
-            .Add("quorum committed", Text(quorum.CommitIndex))
-            .Add("quorum applied here", Text(quorum.AppliedIndex));
+            .Add("quorum commit index", Text(quorum.CommitIndex))
+            .Add("quorum applied index", Text(quorum.AppliedIndex));
         ResultTable members = new ResultTable("MEMBER", "ROLE", "MATCH", "LAST-CONTACT", "CAUGHT-UP", "PEER").AlignRight("MATCH", "LAST-CONTACT");
         foreach (QuorumMember member in quorum.Members)
         {
@@ -46,16 +46,16 @@ internal static class ClusterResult
 
     public static CommandResult Of(GetClusterHealthResponse health) => new(
         Document(health),
-        new ResultTable("FACT", "VALUE")
+        new ResultTable("PROPERTY", "VALUE")
             .Add("healthy", health.Healthy ? "yes" : "no")
             .Add("controller", health.HasController ? "yes" : "none")
             .Add("fenced brokers", Nodes(health.FencedBrokers) + Since(health.FencedBrokersSinceMs))
             .Add("offline partitions", Text(health.OfflinePartitions) + Since(health.OfflineSinceMs))
             .Add("under min ISR", Text(health.UnderMinInSyncPartitions) + Since(health.UnderMinInSyncSinceMs))
             .Add("under-replicated", Text(health.UnderReplicatedPartitions) + Since(health.UnderReplicatedSinceMs))
-            .Add("not led by the preferred", Text(health.NotPreferredPartitions))
+            .Add("non-preferred leaders", Text(health.NotPreferredPartitions))
             .Add("reassigning", Text(health.ReassigningPartitions))
-            .Add("unclean events ever", Text(health.UncleanEvents)));
+            .Add("unclean events (total)", Text(health.UncleanEvents)));
 
     /// <param name="millis">0: nothing is wrong with that, or an older node does not say.</param>
     private static string Since(long millis) => millis == 0 ? string.Empty : $", since {InstantText.Format(millis)}";
@@ -103,7 +103,8 @@ internal static class ClusterResult
 
     public static CommandResult Of(ListEventsResponse answer)
     {
-        ResultTable table = new ResultTable("VERSION", "KIND", "TOPIC", "PARTITION", "LEADER", "BEFORE", "EPOCH", "AT-RISK").AlignRight("VERSION", "PARTITION", "EPOCH");
+        ResultTable table = new ResultTable("VERSION", "KIND", "TOPIC", "PARTITION", "LEADER", "PREVIOUS-LEADER", "EPOCH", "AT-RISK")
+            .AlignRight("VERSION", "PARTITION", "EPOCH");
         foreach (ClusterEvent happened in answer.Events)
         {
             table.Add(
@@ -133,18 +134,26 @@ internal static class ClusterResult
 
     public static CommandResult Of(Reassignment reassignment)
     {
-        ResultTable facts = new ResultTable("FACT", "VALUE")
-            .Add("done", reassignment.Total == 0 ? "nothing was to be moved" : $"{Text(reassignment.Done)} of {Text(reassignment.Total)}")
-            .Add("bound for each broker", reassignment.BytesPerSecond == 0 ? "none" : $"{ByteSizeText.Format(reassignment.BytesPerSecond)}/s");
+        ResultTable facts = new ResultTable("PROPERTY", "VALUE")
+            .Add(
+                "completed",
+                reassignment.Total == 0 ? "no partitions to reassign" : $"{Text(reassignment.Done)} of {Text(reassignment.Total)}")
+            .Add(
+                "throttle per broker", reassignment.BytesPerSecond == 0 ? "none" : $"{ByteSizeText.Format(reassignment.BytesPerSecond)}/s");
         if (reassignment.Moving.Count == 0)
         {
             return new CommandResult(Document(reassignment), facts);
         }
 
-        facts.Add("left", reassignment.HasBytesLeft ? $"about {ByteSizeText.Approximate(reassignment.BytesLeft)}" : "unknown: a leader does not say");
-        facts.Add("time left", reassignment.HasSecondsLeft ? $"about {DurationText.Format(TimeSpan.FromSeconds(reassignment.SecondsLeft))}" : "unknown");
+        facts.Add(
+            "remaining",
+            reassignment.HasBytesLeft ? $"about {ByteSizeText.Approximate(reassignment.BytesLeft)}" : "unknown (not reported by a leader)");
+        facts.Add(
+            "time remaining",
+            reassignment.HasSecondsLeft ? $"about {DurationText.Format(TimeSpan.FromSeconds(reassignment.SecondsLeft))}" : "unknown");
 
-        ResultTable moving = new ResultTable("TOPIC", "PARTITION", "TARGET", "ADDING", "CAUGHT-UP", "LEFT", "REMOVING").AlignRight("PARTITION", "LEFT");
+        ResultTable moving = new ResultTable("TOPIC", "PARTITION", "TARGET", "ADDING", "CAUGHT-UP", "REMAINING", "REMOVING")
+            .AlignRight("PARTITION", "REMAINING");
         foreach (MovingPartition partition in reassignment.Moving)
         {
             moving.Add(partition.Topic, Text(partition.Partition), Nodes(partition.Target), Nodes(partition.Adding), Nodes(partition.CaughtUp), Left(partition), Nodes(partition.Removing));
@@ -165,7 +174,7 @@ internal static class ClusterResult
         List<string> states = [];
         if (!partition.HasLeader)
         {
-            states.Add(partition.HasLastKnownLeader ? $"offline (last led by {partition.LastKnownLeader})" : "offline");
+            states.Add(partition.HasLastKnownLeader ? $"offline (last leader {partition.LastKnownLeader})" : "offline");
         }
 
         if (partition.UnderMinInSync)
@@ -179,7 +188,7 @@ internal static class ClusterResult
 
         if (partition.Adding.Count + partition.Removing.Count > 0)
         {
-            states.Add("moving");
+            states.Add("reassigning");
         }
 
         return states.Count == 0 ? "ok" : string.Join(", ", states);

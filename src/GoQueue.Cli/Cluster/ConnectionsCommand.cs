@@ -16,15 +16,19 @@ internal static class ConnectionsCommand
 {
     public static void AddTo(CommandTree tree, Command cluster)
     {
-        Option<string?> node = OptionOf.Text("--node", "Only those to this node. Default to all.", "ID");
-        Option<long?> limit = OptionOf.Whole("--limit", [], "Show at most so many of each node. Default 1000.", "COUNT", 1, 10_000);
+        Option<string?> node = OptionOf.Text("--node", "Show only connections to this node. Default: all nodes.", "ID");
+        Option<long?> limit = OptionOf.Whole(
+            "--limit", [], "Maximum number of connections to show per node. Default: 1000.", "COUNT", 1, 10_000);
         tree.Add(
             cluster,
-            new Command("connections", "List the connections of clients, with what they send and read.") { node, limit },
+            new Command("connections", "List client connections and their traffic.") { node, limit },
             new CommandText(
-                "Every node is asked for its own; those that do not answer are named, and the exit code is then 4. IN and OUT are bytes from and to the client.",
-                ("goqueue cluster connections", "who is there"),
-                ("goqueue cluster connections -o json | jq 'map(.connections[]) | group_by(.client) | map({client: .[0].client, count: length})'", "how many each client has")),
+                "The command queries every node. If a node does not respond, the command reports it and exits with code 4. IN and OUT are "
+                + "the bytes received from and sent to the client.",
+                ("goqueue cluster connections", "list all client connections"),
+                ("goqueue cluster connections -o json | jq 'map(.connections[]) | group_by(.client) "
+                    + "| map({client: .[0].client, count: length})'",
+                    "count the connections per client")),
             session => session.WithClientAsync(async client =>
             {
                 int most = (int)(session.Get(limit) ?? 0);
@@ -38,7 +42,9 @@ internal static class ConnectionsCommand
 
     private static CommandResult Result(IReadOnlyList<NodeAnswer<ListConnectionsResponse>> answers, DateTimeOffset now)
     {
-        ResultTable table = new ResultTable("NODE", "ADDRESS", "LISTENER", "CLIENT", "USER", "OPEN", "IN", "OUT", "REQUESTS", "SUBSCRIPTIONS").AlignRight("OPEN", "IN", "OUT", "REQUESTS", "SUBSCRIPTIONS");
+        ResultTable table = new ResultTable(
+            "NODE", "ADDRESS", "LISTENER", "CLIENT", "USER", "AGE", "IN", "OUT", "REQUESTS", "SUBSCRIPTIONS")
+            .AlignRight("AGE", "IN", "OUT", "REQUESTS", "SUBSCRIPTIONS");
         ListConnectionsResponse[] nodes = [.. answers.Select(static answer => answer.Answer).OfType<ListConnectionsResponse>()];
         foreach (ListConnectionsResponse node in nodes)
         {

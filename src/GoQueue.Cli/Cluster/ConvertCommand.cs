@@ -11,17 +11,21 @@ internal static class ConvertCommand
 {
     public static void AddTo(CommandTree tree, Command cluster)
     {
-        Argument<string[]> folders = new("data") { Description = "Data directories of the nodes that were on this machine.", Arity = ArgumentArity.OneOrMore };
-        Option<string?> to = OptionOf.Text("--to", "The engine that they are to have: builtin or dotnext.", "ENGINE");
+        Argument<string[]> folders = new("data")
+        {
+            Description = "Data directories of the stopped nodes on this machine.", Arity = ArgumentArity.OneOrMore,
+        };
+        Option<string?> to = OptionOf.Text("--to", "Target engine: builtin or dotnext.", "ENGINE");
         to.Required = true;
         tree.Add(
             cluster,
-            new Command("convert-metadata", "Change which Raft carries the metadata quorum of a stopped cluster.") { folders, to },
+            new Command("convert-metadata", "Convert a stopped cluster to another Raft engine for its metadata quorum.") { folders, to },
             new CommandText(
-                "Stop all nodes first, convert the data directory of each, and start them again. Topics, messages and members stay as they are. "
-                + "A node that was forgotten cannot take part, and the logs of the others name it: stop and convert it then.",
-                ("goqueue cluster convert-metadata --to dotnext data/n1 data/n2 data/n3", "three nodes of one machine"),
-                ("goqueue cluster convert-metadata --to builtin /var/lib/goqueue", "and back, on each machine")),
+                "Stop all nodes, convert each data directory, and start the nodes again. Topics, messages and membership are unchanged. A "
+                + "node that was not converted cannot join the quorum, and the other nodes report it in their logs. Stop that node and "
+                + "convert it.",
+                ("goqueue cluster convert-metadata --to dotnext data/n1 data/n2 data/n3", "convert three nodes on one machine"),
+                ("goqueue cluster convert-metadata --to builtin /var/lib/goqueue", "convert back; run this on each machine")),
             session => ConvertAsync(session, session.Get(folders), session.Get(to)!));
     }
 
@@ -32,7 +36,8 @@ internal static class ConvertCommand
         foreach (string folder in folders)
         {
             ProcessStartInfo start = server.Start(["--data", Path.GetFullPath(folder), "--convert-metadata", engine]);
-            using Process process = Process.Start(start) ?? throw CommandFailure.Refused("the server did not start", "build it again");
+            using Process process = Process.Start(start)
+                ?? throw CommandFailure.Refused("the server did not start", "rebuild goqueue-server");
             Task<string> said = process.StandardOutput.ReadToEndAsync(session.Cancel);
             string refused = (await process.StandardError.ReadToEndAsync(session.Cancel)).Trim();
             string[] lines = (await said).Split('\n', StringSplitOptions.RemoveEmptyEntries);
@@ -40,12 +45,15 @@ internal static class ConvertCommand
             if (process.ExitCode != 0)
             {
                 throw CommandFailure.Refused(
-                    refused.Length > 0 ? refused : $"the server ended with exit code {process.ExitCode}",
-                    converted == 0 ? "nothing was changed; correct it and repeat" : $"{converted} of {folders.Length} are converted; correct it and repeat, which leaves those as they are");
+                    refused.Length > 0 ? refused : $"the server exited with code {process.ExitCode}",
+                    converted == 0
+                        ? "nothing was changed; fix the error and retry"
+                        : $"{converted} of {folders.Length} directories were converted; fix the error and retry (converted directories are "
+                            + $"skipped)");
             }
 
             converted++;
-            session.Notices.Say(lines.LastOrDefault(line => line != ServerLauncher.LaunchedLine) ?? $"{folder} is converted");
+            session.Notices.Say(lines.LastOrDefault(line => line != ServerLauncher.LaunchedLine) ?? $"{folder} converted");
         }
 
         return ExitCode.Ok;

@@ -21,18 +21,23 @@ internal static class LeaderCommands
     private static void AddTransfer(CommandTree tree, Command cluster)
     {
         Argument<string> topic = tree.ExistingTopic();
-        Argument<int> partition = new("partition") { Description = "Number of the partition." };
-        Option<string?> to = OptionOf.Text("--to", "Node that is to lead. Default: the preferred one, the first of its replicas.", "ID");
-        Option<bool> force = OptionOf.Flag("--force", "Also a replica that may lack acknowledged messages. They are lost then; it is recorded as an event.");
-        Command command = new("transfer-leader", "Make a replica the leader of its partition.") { topic, partition, to, force };
+        Argument<int> partition = new("partition") { Description = "Partition number." };
+        Option<string?> to = OptionOf.Text(
+            "--to", "Node that becomes the leader. Default: the preferred replica, which is first in the replica list.", "ID");
+        Option<bool> force = OptionOf.Flag(
+            "--force", "Allow an unclean election. Acknowledged messages that the replica lacks are lost, and an event is recorded.");
+        Command command = new("transfer-leader", "Transfer the leadership of a partition to another replica.")
+        {
+            topic, partition, to, force,
+        };
         PlanOptions plans = PlanOptions.Of(command);
         tree.Add(
             cluster,
             command,
             new CommandText(
                 string.Empty,
-                ("goqueue cluster transfer-leader orders 0 --to n2", "n2 leads from now on"),
-                ("goqueue cluster transfer-leader orders 0", "back to the preferred replica")),
+                ("goqueue cluster transfer-leader orders 0 --to n2", "make n2 the leader"),
+                ("goqueue cluster transfer-leader orders 0", "move leadership back to the preferred replica")),
             session => session.WithClusterAsync(async admin =>
             {
                 TransferLeaderRequest request = new() { Topic = session.Get(topic), Partition = session.Get(partition), Forced = session.Get(force) };
@@ -48,7 +53,11 @@ internal static class LeaderCommands
                 }
 
                 PartitionStatus now = answer.Partition;
-                session.Notices.Say(string.Create(CultureInfo.InvariantCulture, $"partition {now.Partition} of {now.Topic} is led by {(now.HasLeader ? now.Leader : "nobody")} (epoch {now.LeaderEpoch})"));
+                session.Notices.Say(
+                    string.Create(
+                        CultureInfo.InvariantCulture,
+                        $"the leader of partition {now.Partition} of {now.Topic} is {(now.HasLeader ? now.Leader : "none")} (epoch "
+                        + $"{now.LeaderEpoch})"));
                 if (session.Format != OutputFormat.Table)
                 {
                     session.Results.Write(new CommandResult(ClusterResult.Document(now)));
@@ -60,7 +69,7 @@ internal static class LeaderCommands
 
     private static void AddBalance(CommandTree tree, Command cluster)
     {
-        Command command = new("balance-leaders", "Give every leadership that can be moved back to the preferred replica.");
+        Command command = new("balance-leaders", "Move partition leadership back to the preferred replicas where possible.");
         PlanOptions plans = PlanOptions.Of(command);
         tree.Add(cluster, command, CommandText.None, session => session.WithClusterAsync(async admin =>
         {
@@ -70,7 +79,7 @@ internal static class LeaderCommands
                 return ExitCode.Ok;
             }
 
-            session.Notices.Say(string.Create(CultureInfo.InvariantCulture, $"{answer.Changed} leaderships changed"));
+            session.Notices.Say(string.Create(CultureInfo.InvariantCulture, $"{answer.Changed} partition leaders changed"));
             if (session.Format != OutputFormat.Table)
             {
                 session.Results.Write(new CommandResult(ClusterResult.Document(answer)));
@@ -83,7 +92,7 @@ internal static class LeaderCommands
     private static void AddController(CommandTree tree, Command cluster)
     {
         Argument<string> node = NodeCommands.Node();
-        Command command = new("transfer-controller", "Make a voter of the metadata quorum its leader, which is the controller.") { node };
+        Command command = new("transfer-controller", "Make another voter the controller (the leader of the metadata quorum).") { node };
         PlanOptions plans = PlanOptions.Of(command);
         tree.Add(
             cluster,

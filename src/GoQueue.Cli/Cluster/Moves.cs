@@ -28,7 +28,9 @@ internal static class Moves
 
         ReplicaMove move = new() { Topic = text[..colon], Partition = partition };
         move.To.AddRange(text[(equals + 1)..].Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries));
-        return move.To.Count > 0 ? move : throw CommandFailure.Usage($"'{text}' (--move) names no node", "for example --move orders:0=n1,n2,n3");
+        return move.To.Count > 0
+            ? move
+            : throw CommandFailure.Usage($"'{text}' (--move) does not specify a node", "for example --move orders:0=n1,n2,n3");
     }
 
     /// <summary>A plan as <c>reassign plan -o json</c> prints it.</summary>
@@ -42,7 +44,8 @@ internal static class Moves
         }
         catch (JsonException e)
         {
-            throw CommandFailure.Usage($"{path} is not a plan: {e.Message}", "make one with `goqueue cluster reassign plan -o json > plan.json`");
+            throw CommandFailure.Usage(
+                $"{path} is not a valid plan: {e.Message}", "create one with `goqueue cluster reassign plan -o json > plan.json`");
         }
     }
 
@@ -56,7 +59,8 @@ internal static class Moves
             if (isNews)
             {
                 said = (now.Done, now.BytesLeft);
-                session.Notices.Say(string.Create(CultureInfo.InvariantCulture, $"{now.Done} of {now.Total} partitions have arrived{Left(now)}"));
+                session.Notices.Say(
+                    string.Create(CultureInfo.InvariantCulture, $"{now.Done} of {now.Total} partitions reassigned{Left(now)}"));
             }
 
             await Task.Delay(LookAgain, session.Environment.Time, session.Cancel);
@@ -69,6 +73,6 @@ internal static class Moves
     private static string Left(Reassignment now)
     {
         string time = now.HasSecondsLeft ? $", about {DurationText.Format(TimeSpan.FromSeconds(now.SecondsLeft))}" : string.Empty;
-        return now.HasBytesLeft ? $", {ByteSizeText.Approximate(now.BytesLeft)} left{time}" : string.Empty;
+        return now.HasBytesLeft ? $", {ByteSizeText.Approximate(now.BytesLeft)} remaining{time}" : string.Empty;
     }
 }

@@ -22,22 +22,27 @@ internal static class NodeCommands
         AddRemove(tree, cluster);
     }
 
-    public static Argument<string> Node() => new("node") { Description = "Id of the node (see goqueue cluster brokers)." };
+    public static Argument<string> Node() => new("node") { Description = "Node ID (see goqueue cluster brokers)." };
 
     private static void AddAdd(CommandTree tree, Command cluster)
     {
         Argument<string> node = Node();
-        Option<TimeSpan?> timeout = OptionOf.Duration("--timeout", "How long to wait until the node has joined. Default 60s.");
-        Option<bool> noMove = OptionOf.Flag("--no-move", "Only wait until it has joined; move nothing to it.");
-        Option<long?> rate = OptionOf.Size("--rate", "Bytes a second for each broker while replicas move, in and out; 0 for no bound. Default: as it is.");
-        Option<bool> wait = OptionOf.Flag("--wait", "Wait until the replicas have arrived.");
+        Option<TimeSpan?> timeout = OptionOf.Duration("--timeout", "How long to wait for the node to join. Default: 60s.");
+        Option<bool> noMove = OptionOf.Flag("--no-move", "Wait for the node to join, but do not move replicas to it.");
+        Option<long?> rate = OptionOf.Size(
+            "--rate", "Reassignment throttle in bytes per second per broker, in each direction; 0 for unlimited. Default: unchanged.");
+        Option<bool> wait = OptionOf.Flag("--wait", "Wait until the reassignment completes.");
         tree.Add(
             cluster,
-            new Command("add", "Take a new node into use: wait until it has joined, then move its share of replicas to it.") { node, timeout, noMove, rate, wait },
+            new Command("add", "Wait for a new node to join, then move a share of the replicas to it.")
+            {
+                node, timeout, noMove, rate, wait,
+            },
             new CommandText(
-                "A node joins by itself when it is started with the address of any node of the cluster; this command says how when it is not there. An empty data "
-                + "directory is a new node: to bring a node back, start it on the directory it had.",
-                ("goqueue cluster add n4 --wait", "n4 is running; use it")),
+                "A node joins automatically when it is started with the address of any cluster member. If the node has not joined yet, "
+                + "this command prints how to start it. A node with an empty data directory counts as a new node. To bring back an "
+                + "existing node, start it with its previous data directory.",
+                ("goqueue cluster add n4 --wait", "move replicas to the running node n4")),
             session => session.WithClusterAsync(async admin =>
             {
                 string id = session.Get(node);
@@ -55,7 +60,10 @@ internal static class NodeCommands
                 }
 
                 Reassignment now = (await admin.StartReassignmentAsync(request, session.Cancel)).Reassignment;
-                session.Notices.Say(now.Moving.Count == 0 ? $"node {id} has joined; nothing needs to move" : $"node {id} has joined; replicas move to it (`goqueue cluster reassign status`)");
+                session.Notices.Say(
+                    now.Moving.Count == 0
+                        ? $"node {id} has joined; no replicas need to move"
+                        : $"node {id} has joined; replicas are moving to it (see `goqueue cluster reassign status`)");
                 now = session.Get(wait) ? await Moves.WaitAsync(session, admin, now) : now;
                 session.Results.Write(ClusterResult.Of(now));
                 return ExitCode.Ok;
@@ -65,16 +73,17 @@ internal static class NodeCommands
     private static void AddDrain(CommandTree tree, Command cluster)
     {
         Argument<string> node = Node();
-        Option<bool> wait = OptionOf.Flag("--wait", "Wait until it is empty.");
-        Command command = new("drain", "Empty a node: nothing new, no leaderships, and its replicas move to others.") { node, wait };
+        Option<bool> wait = OptionOf.Flag("--wait", "Wait until the node has no replicas.");
+        Command command = new("drain", "Move all leaders and replicas off a node, and assign no new ones to it.") { node, wait };
         PlanOptions plans = PlanOptions.Of(command);
         tree.Add(
             cluster,
             command,
             new CommandText(
-                "Also for a node that is gone for good. Refused when the other nodes are too few for the replicas that topics want.",
-                ("goqueue cluster drain n3 --dry-run", "what would move where"),
-                ("goqueue cluster drain n3 --wait", "before it is taken away")),
+                "You can also drain a node that has failed permanently. The command fails if too few nodes would remain for the "
+                + "replication factor of a topic.",
+                ("goqueue cluster drain n3 --dry-run", "preview the reassignments"),
+                ("goqueue cluster drain n3 --wait", "drain a node before removing it")),
             session => session.WithClusterAsync(async admin =>
             {
                 DrainBrokerResponse answer = await admin.DrainAsync(plans.Ask(session, new DrainBrokerRequest { Node = session.Get(node) }), session.Cancel);
@@ -87,8 +96,8 @@ internal static class NodeCommands
                 now = session.Get(wait) ? await Moves.WaitAsync(session, admin, now) : now;
                 session.Results.Write(ClusterResult.Of(now));
                 session.Notices.Say(now.Moving.Count == 0
-                    ? $"node {session.Get(node)} is empty; stop it, then `goqueue cluster remove {session.Get(node)}`"
-                    : $"node {session.Get(node)} is being emptied; see `goqueue cluster reassign status`");
+                    ? $"node {session.Get(node)} is drained; stop it, then run `goqueue cluster remove {session.Get(node)}`"
+                    : $"node {session.Get(node)} is draining; see `goqueue cluster reassign status`");
                 return ExitCode.Ok;
             }));
     }
@@ -96,7 +105,7 @@ internal static class NodeCommands
     private static void AddUndrain(CommandTree tree, Command cluster)
     {
         Argument<string> node = Node();
-        Command command = new("undrain", "Let a node take replicas again. What moved away stays away until it is planned back.") { node };
+        Command command = new("undrain", "Allow a drained node to host replicas again. Replicas do not move back automatically.") { node };
         PlanOptions plans = PlanOptions.Of(command);
         tree.Add(
             cluster,
@@ -106,7 +115,8 @@ internal static class NodeCommands
             {
                 if (!PlanOptions.Show(session, await admin.UndrainAsync(plans.Ask(session, new UndrainBrokerRequest { Node = session.Get(node) }), session.Cancel)))
                 {
-                    session.Notices.Say($"node {session.Get(node)} takes replicas again; bring some back with `goqueue cluster reassign start`");
+                    session.Notices.Say(
+                        $"node {session.Get(node)} can host replicas again; rebalance with `goqueue cluster reassign start`");
                 }
 
                 return ExitCode.Ok;
@@ -116,7 +126,10 @@ internal static class NodeCommands
     private static void AddPromote(CommandTree tree, Command cluster)
     {
         Argument<string> node = Node();
-        Command command = new("promote", "Let a node vote in the metadata quorum now; the controller does so by itself up to five voters.") { node };
+        Command command = new("promote", "Promote a node to quorum voter. The controller promotes up to five voters automatically.")
+        {
+            node,
+        };
         PlanOptions plans = PlanOptions.Of(command);
         tree.Add(
             cluster,
@@ -126,7 +139,7 @@ internal static class NodeCommands
             {
                 if (!PlanOptions.Show(session, await admin.PromoteAsync(plans.Ask(session, new PromoteBrokerRequest { Node = session.Get(node) }), session.Cancel)))
                 {
-                    session.Notices.Say($"node {session.Get(node)} votes");
+                    session.Notices.Say($"node {session.Get(node)} is now a voter");
                 }
 
                 return ExitCode.Ok;
@@ -136,20 +149,20 @@ internal static class NodeCommands
     private static void AddRemove(CommandTree tree, Command cluster)
     {
         Argument<string> node = Node();
-        Command command = new("remove", "Forget a node for good. Drain it and stop it before.") { node };
+        Command command = new("remove", "Permanently remove a node from the cluster. Drain and stop it first.") { node };
         PlanOptions plans = PlanOptions.Of(command);
         tree.Add(
             cluster,
             command,
             new CommandText(
                 string.Empty,
-                ("goqueue cluster drain n3 --wait", "first: move everything away"),
-                ("goqueue cluster remove n3", "then, when its process is stopped")),
+                ("goqueue cluster drain n3 --wait", "first, move all replicas off the node"),
+                ("goqueue cluster remove n3", "then stop the node and remove it")),
             session => session.WithClusterAsync(async admin =>
             {
                 if (!PlanOptions.Show(session, await admin.RemoveAsync(plans.Ask(session, new RemoveBrokerRequest { Node = session.Get(node) }), session.Cancel)))
                 {
-                    session.Notices.Say($"node {session.Get(node)} is forgotten; its data directory may be deleted");
+                    session.Notices.Say($"node {session.Get(node)} removed; you can delete its data directory");
                 }
 
                 return ExitCode.Ok;
@@ -173,7 +186,11 @@ internal static class NodeCommands
             string how = $"start it with `goqueue-server --node-id {node} --peers {node}=HOST:PORT,{peers} --data DIR`";
             if (session.Environment.Time.GetElapsedTime(started) >= patience)
             {
-                throw CommandFailure.Refused(broker is null ? $"no node {node} has joined the cluster" : $"node {node} is known but not there ({broker.State.ToString().ToLowerInvariant()})", how);
+                throw CommandFailure.Refused(
+                    broker is null
+                        ? $"node {node} has not joined the cluster"
+                        : $"node {node} is registered but not active ({broker.State.ToString().ToLowerInvariant()})",
+                    how);
             }
 
             if (!isTold)

@@ -18,10 +18,12 @@ internal static class RatesCommand
 
     public static void AddTo(CommandTree tree, Command cluster) => tree.Add(
         cluster,
-        new Command("rates", "Show what every node did in the last hour, without Prometheus."),
+        new Command("rates", "Show each node's traffic during the last hour, without Prometheus."),
         new CommandText(
-            "Each node counts what it did itself. With -o json every step of ten seconds is there. Nodes that do not answer are named, and the exit code is then 4.",
-            ("goqueue cluster rates -o json | jq '.[].series[] | select(.name == \"messagesIn\").values | add'", "messages of the last hour, by node")),
+            "Each node reports its own counters. With -o json, the output includes every 10-second interval. If a node does not respond, "
+            + "the command reports it and exits with code 4.",
+            ("goqueue cluster rates -o json | jq '.[].series[] | select(.name == \"messagesIn\").values | add'",
+                "count the messages published in the last hour, per node")),
         session => session.WithClientAsync(async client =>
         {
             IReadOnlyList<NodeAnswer<GetRatesResponse>> answers = await client.Nodes.GetAllRatesAsync(session.Cancel);
@@ -31,7 +33,8 @@ internal static class RatesCommand
 
     private static CommandResult Result(GetRatesResponse[] nodes)
     {
-        ResultTable table = new ResultTable("NODE", "IN", "DELIVERED", "BYTES-IN", "BYTES-OUT", "REFUSED", "DEAD-LETTERS", "DISK-FREE").AlignRight("IN", "DELIVERED", "BYTES-IN", "BYTES-OUT", "REFUSED", "DEAD-LETTERS", "DISK-FREE");
+        ResultTable table = new ResultTable("NODE", "IN", "DELIVERED", "BYTES-IN", "BYTES-OUT", "REJECTED", "DEAD-LETTERS", "DISK-FREE")
+            .AlignRight("IN", "DELIVERED", "BYTES-IN", "BYTES-OUT", "REJECTED", "DEAD-LETTERS", "DISK-FREE");
         foreach (GetRatesResponse node in nodes)
         {
             table.Add([node.Node, .. Shown.Select(name => Total(node, name)), ByteSizeText.Approximate(node.DiskFreeBytes)]);

@@ -11,8 +11,12 @@ internal static class ReassignCommands
 {
     public static void AddTo(CommandTree tree, Command cluster)
     {
-        Command group = tree.AddGroup(cluster, new Command("reassign", "Move replicas between nodes."), new CommandText(
-            "A partition is moved by filling the new replicas first; the old ones go when the new ones are in sync, so it is never less safe than before."));
+        Command group = tree.AddGroup(
+            cluster,
+            new Command("reassign", "Reassign partition replicas between nodes."),
+            new CommandText(
+                "A reassignment copies a partition to its new replicas first. The old replicas are removed only after the new ones are in "
+                + "sync, so redundancy never decreases."));
         AddPlan(tree, group);
         AddStart(tree, group);
         AddStatus(tree, group);
@@ -25,18 +29,19 @@ internal static class ReassignCommands
         Argument<string[]> topics = Topics();
         tree.Add(
             group,
-            new Command("plan", "Show what would be moved to even out the cluster, or these topics. Changes nothing.") { topics },
+            new Command("plan", "Show the reassignments that would balance the cluster or the given topics. Changes nothing.") { topics },
             new CommandText(
                 string.Empty,
-                ("goqueue cluster reassign plan", "what to do after a node was added"),
-                ("goqueue cluster reassign plan -o json > plan.json", "to look at, to change, and for start --file")),
+                ("goqueue cluster reassign plan", "preview a rebalance after adding a node"),
+                ("goqueue cluster reassign plan -o json > plan.json", "save the plan to review or edit it, then pass it to start --file")),
             session => session.WithClusterAsync(async cluster =>
             {
                 PlanReassignmentRequest request = new();
                 request.Topics.AddRange(session.Get(topics));
                 PlanReassignmentResponse plan = await cluster.PlanReassignmentAsync(request, session.Cancel);
                 session.Results.Write(ClusterResult.Of(plan));
-                session.Notices.Say(plan.Moves.Count == 0 ? "nothing needs to move" : "begin with `goqueue cluster reassign start`");
+                session.Notices.Say(
+                    plan.Moves.Count == 0 ? "no replicas need to move" : "start the reassignment with `goqueue cluster reassign start`");
                 return ExitCode.Ok;
             }));
     }
@@ -44,19 +49,24 @@ internal static class ReassignCommands
     private static void AddStart(CommandTree tree, Command group)
     {
         Argument<string[]> topics = Topics();
-        Option<string[]> move = OptionOf.Texts("--move", [], "Where a partition is to be, the preferred leader first.", "TOPIC:PARTITION=NODE,...");
-        Option<string?> file = OptionOf.Text("--file", "A plan as `reassign plan -o json` prints it; - for standard input.", "PATH");
-        Option<long?> rate = OptionOf.Size("--rate", "Bytes a second for each broker, in and out; 0 for no bound. Default: as it is.");
-        Option<bool> wait = OptionOf.Flag("--wait", "Wait until everything has arrived.");
-        Command command = new("start", "Begin to move replicas: as a plan made now says, as --file says, or as --move says.") { topics, move, file, rate, wait };
+        Option<string[]> move = OptionOf.Texts(
+            "--move", [], "Target replicas of a partition, with the preferred leader first.", "TOPIC:PARTITION=NODE,...");
+        Option<string?> file = OptionOf.Text("--file", "Plan file written by `reassign plan -o json`; - for standard input.", "PATH");
+        Option<long?> rate = OptionOf.Size(
+            "--rate", "Throttle in bytes per second per broker, in each direction; 0 for unlimited. Default: unchanged.");
+        Option<bool> wait = OptionOf.Flag("--wait", "Wait until the reassignment completes.");
+        Command command = new("start", "Start a reassignment from a newly computed plan, --file or --move.")
+        {
+            topics, move, file, rate, wait,
+        };
         PlanOptions plans = PlanOptions.Of(command);
         tree.Add(
             group,
             command,
             new CommandText(
                 string.Empty,
-                ("goqueue cluster reassign start --rate 50MiB --wait", "even out everything, gently"),
-                ("goqueue cluster reassign start --move orders:0=n1,n2,n4", "one partition")),
+                ("goqueue cluster reassign start --rate 50MiB --wait", "rebalance all topics with a throttle"),
+                ("goqueue cluster reassign start --move orders:0=n1,n2,n4", "reassign one partition")),
             session => session.WithClusterAsync(async cluster =>
             {
                 session.Exclusive(move, file);
@@ -72,7 +82,7 @@ internal static class ReassignCommands
                 {
                     if (request.Moves.Count > 0)
                     {
-                        throw CommandFailure.Usage("topics do not go together with --move or --file", "leave one of them out");
+                        throw CommandFailure.Usage("topic names cannot be combined with --move or --file", "remove one of them");
                     }
 
                     request.Topics.AddRange(names);
@@ -98,10 +108,10 @@ internal static class ReassignCommands
 
     private static void AddStatus(CommandTree tree, Command group)
     {
-        Option<bool> wait = OptionOf.Flag("--wait", "Wait until everything has arrived.");
+        Option<bool> wait = OptionOf.Flag("--wait", "Wait until the reassignment completes.");
         tree.Add(
             group,
-            new Command("status", "Show how far the moves are.") { wait },
+            new Command("status", "Show the progress of the reassignment.") { wait },
             CommandText.None,
             session => session.WithClusterAsync(async cluster =>
             {
@@ -115,7 +125,7 @@ internal static class ReassignCommands
     private static void AddCancel(CommandTree tree, Command group)
     {
         Argument<string[]> topics = Topics();
-        Command command = new("cancel", "Turn back every move that is under way, or those of these topics.") { topics };
+        Command command = new("cancel", "Cancel and roll back the reassignments in progress, for all topics or the given ones.") { topics };
         PlanOptions plans = PlanOptions.Of(command);
         tree.Add(
             group,
@@ -137,14 +147,15 @@ internal static class ReassignCommands
 
     private static void AddThrottle(CommandTree tree, Command group)
     {
-        Option<long?> rate = OptionOf.Size("--rate", "Bytes a second for each broker, in and out; 0 for no bound.");
+        Option<long?> rate = OptionOf.Size("--rate", "Throttle in bytes per second per broker, in each direction; 0 for unlimited.");
         rate.Required = true;
-        Command command = new("throttle", "Change the bound on moving, while things move.") { rate };
+        Command command = new("throttle", "Change the throttle of a running reassignment.") { rate };
         PlanOptions plans = PlanOptions.Of(command);
         tree.Add(
             group,
             command,
-            new CommandText(string.Empty, ("goqueue cluster reassign throttle --rate 20MiB", "slower")),
+            new CommandText(
+                string.Empty, ("goqueue cluster reassign throttle --rate 20MiB", "limit the reassignment to 20 MiB/s per broker")),
             session => session.WithClusterAsync(async cluster =>
             {
                 AlterReassignmentResponse answer = await cluster.AlterReassignmentAsync(plans.Ask(session, new AlterReassignmentRequest { BytesPerSecond = session.Get(rate)!.Value }), session.Cancel);
@@ -159,7 +170,7 @@ internal static class ReassignCommands
 
     private static Argument<string[]> Topics() => new("topics")
     {
-        Description = "Names of topics. Default: all.",
+        Description = "Topic names. Default: all topics.",
         Arity = ArgumentArity.ZeroOrMore,
         DefaultValueFactory = _ => [],
     };

@@ -14,15 +14,19 @@ internal static class SafeToStopCommand
 
     public static void AddTo(CommandTree tree, Command cluster)
     {
-        Argument<string?> node = new("node") { Description = "Id of the node. Default: the one that is asked.", Arity = ArgumentArity.ZeroOrOne };
-        Option<TimeSpan?> wait = OptionOf.Duration("--wait", "Wait until it is safe, at most so long.");
+        Argument<string?> node = new("node")
+        {
+            Description = "Node ID. Default: the node that receives the request.", Arity = ArgumentArity.ZeroOrOne,
+        };
+        Option<TimeSpan?> wait = OptionOf.Duration("--wait", "Wait up to this long for the node to become safe to stop.");
         tree.Add(
             cluster,
-            new Command("safe-to-stop", "Say whether a node can stop now without stopping the work of others.") { node, wait },
+            new Command("safe-to-stop", "Check whether a node can be stopped without affecting availability.") { node, wait },
             new CommandText(
-                "It is safe when the other replicas of each partition there are in sync, enough for acks all, and the other voters can decide. The exit code is 0 then, and 5 "
-                + "when it is not. A partition whose only replica is there is away while the node is, however long one waits, and does not count.",
-                ("goqueue cluster safe-to-stop n2 --wait 2m", "before each node of a rolling restart")),
+                "A node is safe to stop if each of its partitions has enough other in-sync replicas for acks=all and the other voters form "
+                + "a quorum. The exit code is 0 if it is safe and 5 if it is not. Partitions whose only replica is on the node are "
+                + "ignored, because they are unavailable whenever the node is down.",
+                ("goqueue cluster safe-to-stop n2 --wait 2m", "run before stopping each node in a rolling restart")),
             session => session.WithClusterAsync(async admin =>
             {
                 string id = session.Find(node) ?? (await admin.GetClusterAsync(session.Cancel)).Node;
@@ -38,13 +42,13 @@ internal static class SafeToStopCommand
             string? obstacle = await ObstacleAsync(session, admin, node);
             if (obstacle is null)
             {
-                session.Notices.Say($"node {node} can stop");
+                session.Notices.Say($"node {node} is safe to stop");
                 return ExitCode.Ok;
             }
 
             if (session.Environment.Time.GetElapsedTime(started) >= patience)
             {
-                session.Notices.Say($"node {node} should not stop now: {obstacle}");
+                session.Notices.Say($"node {node} is not safe to stop: {obstacle}");
                 return ExitCode.Unhealthy;
             }
 
@@ -57,12 +61,12 @@ internal static class SafeToStopCommand
         ListBrokersResponse brokers = await admin.ListBrokersAsync(session.Cancel);
         if (brokers.Brokers.All(broker => broker.Node != node))
         {
-            throw CommandFailure.Refused($"there is no node {node}", "see the nodes with `goqueue cluster brokers`");
+            throw CommandFailure.Refused($"node {node} not found", "list the nodes with `goqueue cluster brokers`");
         }
 
         if (!StopSafety.QuorumHolds(brokers.Brokers, node))
         {
-            return "too few other voters are there to decide anything without it (see `goqueue cluster brokers`)";
+            return "the remaining voters would not form a quorum (see `goqueue cluster brokers`)";
         }
 
         int suffering = 0;
@@ -80,6 +84,9 @@ internal static class SafeToStopCommand
             page.PageToken = answer.NextPageToken;
         }
         while (page.PageToken.Length > 0);
-        return first is null ? null : $"{suffering} partition{(suffering == 1 ? string.Empty : "s")} would lack replicas in sync, {first.Topic} {first.Partition} among them";
+        return first is null
+            ? null
+            : $"{suffering} partition{(suffering == 1 ? string.Empty : "s")} would have too few in-sync replicas, including {first.Topic} "
+                + $"{first.Partition}";
     }
 }

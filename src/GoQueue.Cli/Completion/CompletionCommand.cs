@@ -15,12 +15,13 @@ internal static class CompletionCommand
         shell.AcceptOnlyFromAmong("bash", "zsh", "fish");
         tree.Add(
             null,
-            new Command("completion", "Print the script that completes goqueue commands in a shell.") { shell },
+            new Command("completion", "Print a shell completion script.") { shell },
             new CommandText(
-                "Commands, options, their values, contexts and the topics of the server are completed.",
-                ("source <(goqueue completion bash)", "for this shell; write it to ~/.local/share/bash-completion/completions/goqueue to keep it"),
-                ("goqueue completion zsh > \"${fpath[1]}/_goqueue\"", "for zsh"),
-                ("goqueue completion fish > ~/.config/fish/completions/goqueue.fish", "for fish")),
+                "The script completes commands, options, option values, context names and topic names.",
+                ("source <(goqueue completion bash)",
+                    "enable completion in this shell; to keep it, save the script as ~/.local/share/bash-completion/completions/goqueue"),
+                ("goqueue completion zsh > \"${fpath[1]}/_goqueue\"", "install completion for zsh"),
+                ("goqueue completion fish > ~/.config/fish/completions/goqueue.fish", "install completion for fish")),
             session =>
             {
                 session.Streams.WriteText(session.Get(shell) switch

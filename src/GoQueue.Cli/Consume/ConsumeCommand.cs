@@ -22,7 +22,7 @@ internal sealed class ConsumeCommand
     public static void AddTo(CommandTree tree)
     {
         ConsumeCommand consume = new(tree);
-        Command command = new("consume", "Read messages and print them.") { consume.topic };
+        Command command = new("consume", "Consume messages and print them.") { consume.topic };
         foreach (Option option in consume.options.All)
         {
             command.Options.Add(option);
@@ -32,22 +32,27 @@ internal sealed class ConsumeCommand
             null,
             command,
             new CommandText(
-                "Without a start it begins with the oldest message, or with --follow at the end. Without --follow it ends when it has read what was there at the start. "
-                + "Messages of one partition come in order. Nothing is committed: reading leaves no trace. "
-                + "With --group it works for a consumer group: everybody with the same --group gets other messages, until Ctrl-C, --max or --timeout. What was printed is acknowledged, the rest "
-                + "goes back; a new group begins with the oldest message, or with --follow at the end. The topic may have a *, which stands for any characters. "
-                + $"A format holds text and {MessageFormat.Letters}. With -o json every message is one JSON object on a line; bytes that are not UTF-8 are in keyBase64 and valueBase64, "
-                + "or {\"$base64\":\"...\"} as the value of a header, and a header whose name repeats has an array; `goqueue produce --input json` takes all of it. "
-                + "With --follow, --max and --timeout together, fewer messages than --max is exit code 4, none at all is 1.",
-                ("goqueue consume orders", "everything there is, one value a line"),
-                ("goqueue consume orders --follow --format '%p/%o %k %v\\n'", "what comes from now on, with partition, offset and key"),
-                ("goqueue consume orders --from-time -1h -o json", "the last hour as JSON lines"),
-                ("goqueue consume orders --partition 0 --offset -10", "the last ten messages of partition 0"),
-                ("goqueue consume orders --key customer-1 --header trace=abc", "the messages of one customer and trace"),
-                ("goqueue consume orders --decode", "Avro, Protobuf and JSON with a schema id as JSON"),
-                ("goqueue consume orders --group billing", "take messages as one of several workers; run it in two terminals"),
-                ("goqueue consume 'orders-*' --group billing", "the same for all topics whose names begin so, those that are created later too"),
-                ("goqueue consume orders -o json | goqueue produce copy --input json", "copy messages with keys, headers and times into another topic")),
+                $"By default, the command starts at the oldest message and exits when it reaches the end offsets that it saw at startup. "
+                + $"With --follow, it starts at the end and waits for new messages. Messages are printed in order within each partition. "
+                + $"Without --group, no offsets are committed.\n\n"
+                + $"With --group, consumers in the same group share the messages until Ctrl-C, --max or --timeout. Printed messages are "
+                + $"acknowledged, and the rest are released. A new group starts at the oldest message, or at the end with --follow. The "
+                + $"topic name may contain the wildcard *.\n\n"
+                + $"A --format string contains text and these placeholders: {MessageFormat.Letters}.\n\n"
+                + $"With -o json, each message is one line of JSON, which `goqueue produce --input json` accepts. Keys and values that are "
+                + $"not UTF-8 appear as keyBase64 and valueBase64, and such header values as {{\"$base64\":\"...\"}}. A repeated header "
+                + $"appears as an array.\n\n"
+                + $"With --follow, --max and --timeout, the exit code is 4 if fewer than --max messages arrive and 1 if none arrive.",
+                ("goqueue consume orders", "print all messages, one value per line"),
+                ("goqueue consume orders --follow --format '%p/%o %k %v\\n'", "print new messages with partition, offset and key"),
+                ("goqueue consume orders --from-time -1h -o json", "print the last hour as JSON lines"),
+                ("goqueue consume orders --partition 0 --offset -10", "print the last ten messages of partition 0"),
+                ("goqueue consume orders --key customer-1 --header trace=abc", "filter by key and header"),
+                ("goqueue consume orders --decode", "decode Avro, Protobuf and JSON Schema messages to JSON"),
+                ("goqueue consume orders --group billing", "consume as a member of a group; run this in two terminals"),
+                ("goqueue consume 'orders-*' --group billing", "consume all matching topics, including those created later"),
+                ("goqueue consume orders -o json | goqueue produce copy --input json",
+                    "copy messages with keys, headers and timestamps to another topic")),
             session => session.WithClientAsync(client => consume.RunAsync(session, client)));
     }
 
@@ -56,7 +61,8 @@ internal sealed class ConsumeCommand
         MessagePrinter printer = new(session, options.ReadFormat(session), options.Filter(session), session.Get(options.Decode) ? new SchemaDecoder(session, client) : null);
         if (session.Format != OutputFormat.Table && session.IsGiven(options.Format))
         {
-            throw CommandFailure.Usage($"--format and -o {session.Format.ToString().ToLowerInvariant()} do not go together", "leave one of them out");
+            throw CommandFailure.Usage(
+                $"--format cannot be combined with -o {session.Format.ToString().ToLowerInvariant()}", "remove one of them");
         }
 
         if (session.Get(options.Group) is { } group)
@@ -67,7 +73,7 @@ internal sealed class ConsumeCommand
         if (session.IsGiven(options.Acknowledge) || session.IsGiven(options.Visibility) || session.IsGiven(options.Exclusive)
             || session.IsGiven(options.Single) || session.IsGiven(options.KeyOrder))
         {
-            throw CommandFailure.Usage("--ack, --visibility, --exclusive, --single and --key-order need --group", "name the group");
+            throw CommandFailure.Usage("--ack, --visibility, --exclusive, --single and --key-order require --group", "add --group NAME");
         }
 
         ConsumerOptions consumerOptions = await options.ForConsumerAsync(session, client, session.Get(topic));
@@ -140,8 +146,8 @@ internal sealed class ConsumeCommand
             return ExitCode.Ok;
         }
 
-        session.Notices.Say($"goqueue: {count} of {wanted} messages came before the time-out");
-        session.Notices.Say("  next: wait longer with --timeout, or look at what there is with `goqueue offsets`");
+        session.Notices.Say($"goqueue: received {count} of {wanted} messages before the timeout");
+        session.Notices.Say("  next: increase --timeout, or check the available offsets with `goqueue offsets`");
         return count == 0 ? ExitCode.Refused : ExitCode.PartlyDone;
     }
 }

@@ -11,56 +11,75 @@ namespace GoQueue.Cli.Consume;
 /// <summary>The options of <c>goqueue consume</c> and what they come to.</summary>
 internal sealed class ConsumeOptions
 {
-    public Option<string[]> Partitions { get; } = OptionOf.Texts("--partition", ["-p"], "Read this partition only.", "NUMBER");
+    public Option<string[]> Partitions { get; } = OptionOf.Texts("--partition", ["-p"], "Consume only this partition.", "NUMBER");
 
-    public Option<bool> FromBeginning { get; } = OptionOf.Flag("--from-beginning", "Start with the oldest message.");
+    public Option<bool> FromBeginning { get; } = OptionOf.Flag("--from-beginning", "Start at the oldest message.");
 
-    public Option<string?> Offset { get; } = OptionOf.Text("--offset", "Start at this offset of each partition; -N is the last N, end the end.", "OFFSET");
+    public Option<string?> Offset { get; } = OptionOf.Text(
+        "--offset", "Start at this offset in each partition. Use -N for the last N messages, or end.", "OFFSET");
 
-    public Option<string?> FromTime { get; } = OptionOf.Text("--from-time", "Start at the first message at or after this time: RFC 3339, ms since 1970, or -1h.", "TIME");
+    public Option<string?> FromTime { get; } = OptionOf.Text(
+        "--from-time", "Start at the first message at or after this time: RFC 3339, Unix milliseconds, or relative (-1h).", "TIME");
 
-    public Option<bool> Follow { get; } = OptionOf.Flag("--follow", "Go on when everything there is has been read.");
+    public Option<bool> Follow { get; } = OptionOf.Flag("--follow", "Keep waiting for new messages.");
 
-    public Option<long?> Max { get; } = OptionOf.Whole("--max", [], "End after this many messages.", "COUNT", 1, long.MaxValue);
+    public Option<long?> Max { get; } = OptionOf.Whole("--max", [], "Exit after this many messages.", "COUNT", 1, long.MaxValue);
 
-    public Option<string?> Format { get; } = OptionOf.Text("--format", "How to print a message; see below. Default '%v\\n'.", "FORMAT");
+    public Option<string?> Format { get; } = OptionOf.Text(
+        "--format", "Output format of each message; see below. Default: '%v\\n'.", "FORMAT");
 
-    public Option<bool> Decode { get; } = OptionOf.Flag("--decode", "Show values that name a schema as JSON; others as they are.");
+    public Option<bool> Decode { get; } = OptionOf.Flag(
+        "--decode", "Decode values that have a schema ID to JSON. Other values are printed unchanged.");
 
-    public Option<string?> Key { get; } = OptionOf.Text("--key", "Only messages with this key.", "KEY");
+    public Option<string?> Key { get; } = OptionOf.Text("--key", "Print only messages with this key.", "KEY");
 
-    public Option<string[]> Headers { get; } = OptionOf.Texts("--header", ["-H"], "Only messages with this header, and with this value if one is given.", "NAME[=VALUE]");
+    public Option<string[]> Headers { get; } = OptionOf.Texts(
+        "--header", ["-H"], "Print only messages with this header and, if given, this value.", "NAME[=VALUE]");
 
-    public Option<TimeSpan?> QuietTime { get; } = OptionOf.Duration("--timeout", "End when no message came for this long.");
+    public Option<TimeSpan?> QuietTime { get; } = OptionOf.Duration("--timeout", "Exit if no message arrives for this long.");
 
-    public Option<string?> Rack { get; } = OptionOf.Text("--rack", "Read from in-sync replicas in this rack, where there are any, instead of from the leaders.", "NAME");
+    public Option<string?> Rack { get; } = OptionOf.Text(
+        "--rack", "Read from in-sync replicas in this rack, if there are any, instead of from the leaders.", "NAME");
 
     public Option<TruncationPolicy?> OnTruncation { get; } = OptionOf.Choice(
         "--on-truncation",
         [],
-        "What to do when an unclean election took back messages that were printed, or the topic was deleted and made again: end, or go on where the log parts from them. Default fail.",
+        "What to do if an unclean election truncates messages that were already printed, or the topic is re-created: fail, or continue "
+        + "from the offset where the log diverges. Default: fail.",
         ("fail", TruncationPolicy.Fail),
         ("continue", TruncationPolicy.Continue));
 
     public Option<Isolation?> Isolation { get; } = OptionOf.Choice(
         "--isolation",
         [],
-        "What to read of transactions: only what is committed, or everything that is stored. Default committed.",
+        "Isolation level. uncommitted also returns messages of open and aborted transactions. Default: committed.",
         ("committed", Client.Isolation.Committed),
         ("uncommitted", Client.Isolation.Uncommitted));
 
-    public Option<string?> Group { get; } = OptionOf.Text("--group", "Share the messages with everybody who uses the same name; see below.", "GROUP");
+    public Option<string?> Group { get; } = OptionOf.Text("--group", "Consume as a member of this consumer group; see below.", "GROUP");
 
     public Option<Acknowledging?> Acknowledge { get; } = OptionOf.Choice<Acknowledging>(
-        "--ack", [], "With --group: acknowledge what is printed, or give everything back at the end. Default auto.", ("auto", Acknowledging.Auto), ("none", Acknowledging.None));
+        "--ack",
+        [],
+        "With --group: auto acknowledges printed messages; none releases all messages on exit. Default: auto.",
+        ("auto", Acknowledging.Auto),
+        ("none", Acknowledging.None));
 
-    public Option<TimeSpan?> Visibility { get; } = OptionOf.Duration("--visibility", "With --group: when this process dies, others get its messages after this time. Default: as the topic says, usually 30s.");
+    public Option<TimeSpan?> Visibility { get; } = OptionOf.Duration(
+        "--visibility",
+        "With --group: visibility timeout, after which messages are redelivered if this process dies. Default: the topic's setting, "
+        + "usually 30s.");
 
-    public Option<bool> Exclusive { get; } = OptionOf.Flag("--exclusive", "With --group: each partition belongs to one consumer, which reads it in order.");
+    public Option<bool> Exclusive { get; } = OptionOf.Flag(
+        "--exclusive", "With --group: assign each partition to one consumer, which reads it in order.");
 
-    public Option<bool> Single { get; } = OptionOf.Flag("--single", "With --group: one consumer reads everything; the others stand by, and one of them takes over when it is gone.");
+    public Option<bool> Single { get; } = OptionOf.Flag(
+        "--single", "With --group: one active consumer reads all partitions, and a standby takes over if it fails.");
 
-    public Option<bool> KeyOrder { get; } = OptionOf.Flag("--key-order", "With --group: while messages of a key are worked on, later ones of that key wait. Settled when the group is made.");
+    public Option<bool> KeyOrder { get; } = OptionOf.Flag(
+        "--key-order",
+        "With --group: deliver the messages of each key in order, holding later ones while earlier ones are in flight. Fixed when the "
+        + "group is created.");
 
     public IEnumerable<Option> All =>
         [Partitions, FromBeginning, Offset, FromTime, Follow, Max, Key, Headers, Format, Decode, QuietTime, Rack, OnTruncation, Isolation, Group, Acknowledge, Visibility, Exclusive, Single, KeyOrder];
@@ -75,7 +94,7 @@ internal sealed class ConsumeOptions
 
         return MessageFormat.TryParse(text, out MessageFormat format, out string error)
             ? format
-            : throw CommandFailure.Usage($"wrong --format: {error}", "see `goqueue consume --help`");
+            : throw CommandFailure.Usage($"invalid --format: {error}", "see `goqueue consume --help`");
     }
 
     public MessageFilter Filter(Session session) => new(session.Get(Key), session.Get(Headers)!);
@@ -102,7 +121,8 @@ internal sealed class ConsumeOptions
             Visibility = session.Get(Visibility),
             Start = session.Get(Follow) && !session.Get(FromBeginning) ? StartPosition.Latest : StartPosition.Earliest,
             OnSettleFailed = failure => session.Notices.Say(
-                $"goqueue: {failure.Count} from offset {failure.FirstOffset} of {failure.Partition} may come again: {failure.Reason.Detail}"),
+                $"goqueue: {failure.Count} message(s) from offset {failure.FirstOffset} of {failure.Partition} may be redelivered: "
+                + $"{failure.Reason.Detail}"),
         };
     }
 
@@ -139,15 +159,18 @@ internal sealed class ConsumeOptions
     {
         session.Streams.Output.Flush();
         session.Notices.Say(lost.IsOtherTopic
-            ? $"goqueue: topic {lost.Topic} was deleted and made again after offset {lost.ReadTo} of partition {lost.Partition}; going on with the new one from offset {lost.DivergesAt}"
-            : $"goqueue: an unclean election took back what was read of partition {lost.Partition} from offset {lost.DivergesAt} to {lost.ReadTo}; going on with what is stored there now");
+            ? $"goqueue: topic {lost.Topic} was deleted and re-created after offset {lost.ReadTo} of partition {lost.Partition} was read; "
+                + $"continuing with the new topic from offset {lost.DivergesAt}"
+            : $"goqueue: an unclean election truncated partition {lost.Partition} from offset {lost.DivergesAt} to {lost.ReadTo}, which "
+                + $"was already read; continuing with the current log");
     }
 
     private static async Task<ConsumerOptions> AtOffsetAsync(ConsumerOptions options, Session session, GoQueueClient client, string text)
     {
         if (!long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long offset))
         {
-            throw CommandFailure.Usage($"'{text}' (--offset) is not an offset", "use a number, -N for the last N messages, beginning or end");
+            throw CommandFailure.Usage(
+                $"'{text}' (--offset) is not a valid offset", "use a number, -N for the last N messages, beginning or end");
         }
 
         return options with { StartOffsets = await StartsAsync(options, session, client, offset) };
@@ -174,10 +197,11 @@ internal sealed class ConsumeOptions
         if (beyond.Count == partitions.Count)
         {
             throw CommandFailure.Refused(
-                $"offset {offset} is beyond the end of {options.Topic}: {string.Join(", ", beyond)}", $"see what there is with `goqueue offsets {options.Topic}`, or begin at the end with --offset end");
+                $"offset {offset} is beyond the end of {options.Topic}: {string.Join(", ", beyond)}",
+                $"check the available offsets with `goqueue offsets {options.Topic}`, or start at the end with --offset end");
         }
 
-        beyond.ForEach(end => session.Notices.Say($"goqueue: {end}, before offset {offset}; it is read from there"));
+        beyond.ForEach(end => session.Notices.Say($"goqueue: {end}, before offset {offset}; starting at its end"));
         return starts;
     }
 
@@ -189,7 +213,9 @@ internal sealed class ConsumeOptions
         {
             partitions.Add(int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int partition)
                 ? partition
-                : throw CommandFailure.Usage($"'{text}' (--partition) is not the number of a partition", "use a number from 0, see `goqueue topic describe`"));
+                : throw CommandFailure.Usage(
+                    $"'{text}' (--partition) is not a valid partition number",
+                    "partition numbers start at 0; see `goqueue topic describe`"));
         }
 
         return partitions.Count == 0 ? null : [.. partitions.Distinct()];

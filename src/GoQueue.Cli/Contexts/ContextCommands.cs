@@ -13,9 +13,13 @@ internal static class ContextCommands
 {
     public static void AddTo(CommandTree tree)
     {
-        Command group = tree.AddGroup(null, new Command("context", "Named servers, kept in a file of yours."), new CommandText(
-            "The file is $GOQUEUE_CLI_CONFIG, else $XDG_CONFIG_HOME/goqueue/config.yaml, else ~/.config/goqueue/config.yaml; only you can read it. "
-            + "An address is taken from --server, else from --context, else from GOQUEUE_SERVER, else from the current context."));
+        Command group = tree.AddGroup(
+            null,
+            new Command("context", "Manage contexts: named connection settings."),
+            new CommandText(
+                "Contexts are stored in $GOQUEUE_CLI_CONFIG if it is set, otherwise in $XDG_CONFIG_HOME/goqueue/config.yaml or "
+                + "~/.config/goqueue/config.yaml. Only you can read the file. The server address comes from the first of these that is "
+                + "set: --server, --context, GOQUEUE_SERVER, the current context."));
         AddList(tree, group);
         AddCurrent(tree, group);
         AddSet(tree, group);
@@ -26,7 +30,7 @@ internal static class ContextCommands
     /// <summary>Completes names of contexts.</summary>
     private static Argument<string> NameArgument(CommandTree tree)
     {
-        Argument<string> name = new("name") { Description = "Name of the context: letters, digits, '.', '_', '-'." };
+        Argument<string> name = new("name") { Description = "Context name: letters, digits, '.', '_' and '-'." };
         name.CompletionSources.Add(_ => [.. NamesForCompletion(tree)]);
         return name;
     }
@@ -77,7 +81,7 @@ internal static class ContextCommands
             ContextBook book = FileOf(session).Read();
             if (book.Current is not { } name)
             {
-                throw CommandFailure.Refused("no context is current", "choose one with `goqueue context use NAME`");
+                throw CommandFailure.Refused("no current context is set", "select one with `goqueue context use NAME`");
             }
 
             session.Results.Write(new CommandResult(new JsonObject { ["current"] = name }, ResultTable.Line(name)));
@@ -88,17 +92,24 @@ internal static class ContextCommands
     {
         Argument<string> name = NameArgument(tree);
         Option<OutputFormat?> output = OptionOf.Choice<OutputFormat>(
-            "--default-output", [], "Print results in this format when the context is used.", ("table", OutputFormat.Table), ("json", OutputFormat.Json), ("yaml", OutputFormat.Yaml));
-        Option<bool> use = OptionOf.Flag("--use", "Make it the current context, too.");
+            "--default-output",
+            [],
+            "Default output format of the context.",
+            ("table", OutputFormat.Table),
+            ("json", OutputFormat.Json),
+            ("yaml", OutputFormat.Yaml));
+        Option<bool> use = OptionOf.Flag("--use", "Also make it the current context.");
         tree.Add(
             group,
-            new Command("set", "Create a context, or change the given settings of one. The first becomes the current one.") { name, output, use },
+            new Command("set", "Create or update a context. The first context becomes the current one.") { name, output, use },
             new CommandText(
                 string.Empty,
-                ("goqueue context set local --server 127.0.0.1:9000", "create or change a context"),
-                ("goqueue context set prod --key-file ~/prod.key", "the API key that later commands use"),
-                ("goqueue context set prod --server broker1.example:9000,broker2.example:9000 --default-output json --use", "create one for a cluster, with a default format, and use it"),
-                ("goqueue context set prod --server https://broker1.example:9000 --tls-ca ca.pem --tls-cert me.pem --tls-key me.key", "one with TLS and a certificate of yours; the paths are kept, not the files")),
+                ("goqueue context set local --server 127.0.0.1:9000", "create or update a context"),
+                ("goqueue context set prod --key-file ~/prod.key", "set the API key for later commands"),
+                ("goqueue context set prod --server broker1.example:9000,broker2.example:9000 --default-output json --use",
+                    "create a context for a cluster with a default output format, and switch to it"),
+                ("goqueue context set prod --server https://broker1.example:9000 --tls-ca ca.pem --tls-cert me.pem --tls-key me.key",
+                    "use TLS with a client certificate; the context stores the paths, not the file contents")),
             session =>
             {
                 ContextFile file = FileOf(session);
@@ -106,7 +117,7 @@ internal static class ContextCommands
                 string chosen = session.Get(name);
                 if (!ContextBook.IsValidName(chosen))
                 {
-                    throw CommandFailure.Usage($"'{chosen}' is not a name for a context", "use 1 to 63 letters, digits, '.', '_' or '-'");
+                    throw CommandFailure.Usage($"'{chosen}' is not a valid context name", "use 1 to 63 letters, digits, '.', '_' or '-'");
                 }
 
                 string? server = session.NamedServer;
@@ -114,22 +125,26 @@ internal static class ContextCommands
                 {
                     server = ServerAddresses.TryParse(server, out _)
                         ? string.Join(',', server.Split(',', StringSplitOptions.TrimEntries)) // as it was written, so that a default port may change
-                        : throw CommandFailure.Usage($"'{server}' (--server) is not an address", $"write {ServerAddresses.Expected}");
+                        : throw CommandFailure.Usage($"'{server}' (--server) is not a valid address", $"use {ServerAddresses.Expected}");
                 }
 
                 CliContext old = book.Contexts.GetValueOrDefault(chosen, new CliContext(chosen, null, null));
                 bool fresh = !book.Contexts.ContainsKey(chosen);
                 if (fresh && server is null)
                 {
-                    throw CommandFailure.Usage($"a new context needs an address", $"add --server HOST:PORT: `goqueue context set {chosen} --server 127.0.0.1:9000`");
+                    throw CommandFailure.Usage(
+                        "a new context requires a server address",
+                        $"add --server HOST:PORT: `goqueue context set {chosen} --server 127.0.0.1:9000`");
                 }
 
                 string? format = session.Get(output)?.ToString().ToLowerInvariant();
                 book = book.With(old with { Server = server ?? old.Server, Output = format ?? old.Output, Tls = session.GivenTls is { } tls ? Merge(old.Tls, tls) : old.Tls, KeyFile = session.NamedKeyFile is { } keyFile ? Path.GetFullPath(keyFile) : old.KeyFile });
                 book = session.Get(use) || book.Contexts.Count == 1 ? book with { Current = chosen } : book;
                 file.Write(book);
-                string current = string.Equals(book.Current, chosen, StringComparison.Ordinal) ? "; it is the current one" : string.Empty;
-                session.Notices.Say($"context {chosen} {(fresh ? "created" : "changed")}{current}");
+                string current = string.Equals(book.Current, chosen, StringComparison.Ordinal)
+                    ? "; it is the current context"
+                    : string.Empty;
+                session.Notices.Say($"context {chosen} {(fresh ? "created" : "updated")}{current}");
                 return Task.FromResult(ExitCode.Ok);
             });
     }
@@ -139,8 +154,8 @@ internal static class ContextCommands
         Argument<string> name = NameArgument(tree);
         tree.Add(
             group,
-            new Command("use", "Make a context the current one.") { name },
-            new CommandText(string.Empty, ("goqueue context use prod", "every later command talks to prod")),
+            new Command("use", "Switch to a context.") { name },
+            new CommandText(string.Empty, ("goqueue context use prod", "send later commands to prod")),
             session =>
             {
                 ContextFile file = FileOf(session);
@@ -157,7 +172,7 @@ internal static class ContextCommands
         Argument<string> name = NameArgument(tree);
         tree.Add(
             group,
-            new Command("delete", "Forget a context.") { name },
+            new Command("delete", "Delete a context.") { name },
             CommandText.None,
             session =>
             {
@@ -166,7 +181,9 @@ internal static class ContextCommands
                 string chosen = Existing(session.Get(name), book, file);
                 file.Write(book.Without(chosen));
                 bool wasCurrent = string.Equals(book.Current, chosen, StringComparison.Ordinal);
-                session.Notices.Say($"context {chosen} deleted" + (wasCurrent ? "; no context is current now, choose one with `goqueue context use NAME`" : string.Empty));
+                session.Notices.Say(
+                    $"context {chosen} deleted"
+                    + (wasCurrent ? "; no current context is set, so select one with `goqueue context use NAME`" : string.Empty));
                 return Task.FromResult(ExitCode.Ok);
             });
     }
@@ -180,6 +197,6 @@ internal static class ContextCommands
     private static string Existing(string name, ContextBook book, ContextFile file) => book.Contexts.ContainsKey(name)
         ? name
         : throw CommandFailure.Refused(
-            $"no context is named {name} in {file.Path}",
+            $"context {name} not found in {file.Path}",
             book.Contexts.Count == 0 ? $"create it with `goqueue context set {name} --server HOST:PORT`" : "choose one of " + string.Join(", ", book.Contexts.Keys));
 }

@@ -95,7 +95,8 @@ internal sealed class ContextFile(string path)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw CommandFailure.Refused($"cannot write {Path}: {e.Message}", "make the folder writable, or name another file in GOQUEUE_CLI_CONFIG", e);
+            throw CommandFailure.Refused(
+                $"cannot write {Path}: {e.Message}", "make the directory writable, or set GOQUEUE_CLI_CONFIG to another file", e);
         }
     }
 
@@ -120,12 +121,14 @@ internal sealed class ContextFile(string path)
                     foreach (YamlNode item in value as YamlSequenceNode ?? throw Wrong(value, "contexts is not a list"))
                     {
                         CliContext context = ReadContext(item);
-                        book = book.Contexts.ContainsKey(context.Name) ? throw Wrong(item, $"context {context.Name} is there twice") : book.With(context);
+                        book = book.Contexts.ContainsKey(context.Name)
+                            ? throw Wrong(item, $"context {context.Name} is defined twice")
+                            : book.With(context);
                     }
 
                     break;
                 default:
-                    throw Wrong(value, $"unknown key {key}; known are current-context and contexts");
+                    throw Wrong(value, $"unknown key {key}; valid keys are current-context and contexts");
             }
         }
 
@@ -165,7 +168,10 @@ internal sealed class ContextFile(string path)
                     keyFile = Text(value, key);
                     break;
                 default:
-                    throw Wrong(value, $"unknown key {key}; known are name, server, output, tls-ca, tls-cert, tls-key, tls-password-file and key-file");
+                    throw Wrong(
+                        value,
+                        $"unknown key {key}; valid keys are name, server, output, tls-ca, tls-cert, tls-key, tls-password-file and "
+                        + $"key-file");
             }
         }
 
@@ -182,12 +188,14 @@ internal sealed class ContextFile(string path)
         }
     }
 
-    private string Text(YamlNode node, string what) => (node as YamlScalarNode)?.Value ?? throw Wrong(node, $"{what} is not a plain text");
+    private string Text(YamlNode node, string what) => (node as YamlScalarNode)?.Value ?? throw Wrong(node, $"{what} must be a string");
 
     private CommandFailure Wrong(YamlNode node, string why) => Wrong($"line {node.Start.Line}: {why}");
 
     private CommandFailure Wrong(string why) =>
-        CommandFailure.Usage($"cannot use the configuration file {Path}: {why}", "correct the file, or move it away and start with `goqueue context set`");
+        CommandFailure.Usage(
+            $"cannot use the configuration file {Path}: {why}",
+            "fix the file, or move it aside and create a new one with `goqueue context set`");
 
     private static JsonObject ToDocument(ContextBook book)
     {

@@ -17,8 +17,10 @@ internal static class DeadLetterCommands
     {
         Command group = tree.AddGroup(
             null,
-            new Command("dlq", "Dead letters: messages that a consumer group gave up."),
-            new CommandText("Those of the topic orders are in the topic orders.dlq, with the reason, the attempts, the group and where each came from in headers."));
+            new Command("dlq", "Inspect, redrive and discard messages in dead-letter queues (DLQs)."),
+            new CommandText(
+                "Dead letters from topic orders are stored in topic orders.dlq. Their headers record the failure reason, the number of "
+                + "attempts, the consumer group and the original partition and offset."));
         AddList(tree, group);
         AddPeek(tree, group);
         RedriveCommand.AddTo(tree, group);
@@ -27,7 +29,7 @@ internal static class DeadLetterCommands
 
     private static void AddList(CommandTree tree, Command group) => tree.Add(
         group,
-        new Command("list", "List the topics that have dead letters, and how many."),
+        new Command("list", "List topics that have dead letters, with their counts."),
         CommandText.None,
         session => session.WithClientAsync(async client =>
         {
@@ -48,15 +50,17 @@ internal static class DeadLetterCommands
 
     private static void AddPeek(CommandTree tree, Command group)
     {
-        Argument<string> topic = tree.ExistingTopic("The topic, or its dead-letter topic.");
-        Option<long?> max = OptionOf.Whole("--max", [], "Show so many at most. Default 20.", "COUNT", 1, long.MaxValue);
+        Argument<string> topic = tree.ExistingTopic("The source topic or its dead-letter topic.");
+        Option<long?> max = OptionOf.Whole("--max", [], "Maximum number of dead letters to show. Default: 20.", "COUNT", 1, long.MaxValue);
         tree.Add(
             group,
-            new Command("peek", "Show dead letters, and change nothing.") { topic, max },
+            new Command("peek", "Show dead letters without consuming them.") { topic, max },
             new CommandText(
-                "It begins with the first letter that was not sent again; single ones behind it may have been.",
-                ("goqueue dlq peek orders", "why the first twenty were given up"),
-                ("goqueue dlq peek orders --max 100000 -o json | jq -r .deadLetter.reason | sort | uniq -c", "the reasons, counted")),
+                "The output starts at the first dead letter that has not been redriven. It can include later ones that were redriven "
+                + "individually.",
+                ("goqueue dlq peek orders", "show the first 20 dead letters and their failure reasons"),
+                ("goqueue dlq peek orders --max 100000 -o json | jq -r .deadLetter.reason | sort | uniq -c",
+                    "count the dead letters by reason")),
             session => session.WithClientAsync(client => UnlessThereAreNoneAsync(session, client, session.Get(topic), async () =>
             {
                 long left = session.Get(max) ?? 20;

@@ -19,25 +19,38 @@ internal static class RedriveCommand
 
     private static void AddRedrive(CommandTree tree, Command group)
     {
-        Argument<string> topic = tree.ExistingTopic("The topic, or its dead-letter topic.");
-        Option<string?> reason = OptionOf.Text("--reason", "Only letters whose reason contains this text.", "TEXT");
-        Option<string?> key = OptionOf.Text("--key", "Only letters with this key.", "KEY");
-        Option<string?> to = OptionOf.Text("--to", "Send them to this topic instead of back to where they came from.", "TOPIC");
-        Option<double?> rate = OptionOf.Rate("--rate", "Messages a second at most. Default: as fast as they are stored.");
-        Option<long?> max = OptionOf.Whole("--max", [], "End after so many.", "COUNT", 1, long.MaxValue);
-        Option<long?> maxRedrives = OptionOf.Whole("--max-redrives", [], "Leave letters that were sent again so often before. Default 3.", "COUNT", 1, int.MaxValue);
-        Option<bool> dryRun = new("--dry-run") { Description = "Only show the plan: what would be sent where. `goqueue dlq start` does it." };
-        Option<bool> detach = new("--detach") { Description = "Do not wait for the end: the cluster goes on by itself. See `goqueue dlq jobs`." };
+        Argument<string> topic = tree.ExistingTopic("The source topic or its dead-letter topic.");
+        Option<string?> reason = OptionOf.Text("--reason", "Select only dead letters whose reason contains this text.", "TEXT");
+        Option<string?> key = OptionOf.Text("--key", "Select only dead letters with this key.", "KEY");
+        Option<string?> to = OptionOf.Text("--to", "Redrive to this topic instead of the source topic.", "TOPIC");
+        Option<double?> rate = OptionOf.Rate("--rate", "Maximum number of messages per second. Default: unlimited.");
+        Option<long?> max = OptionOf.Whole("--max", [], "Stop after this many messages.", "COUNT", 1, long.MaxValue);
+        Option<long?> maxRedrives = OptionOf.Whole(
+            "--max-redrives",
+            [],
+            "Skip dead letters that have already been redriven this many times. Default: 3.",
+            "COUNT",
+            1,
+            int.MaxValue);
+        Option<bool> dryRun = new("--dry-run") { Description = "Only create and show the plan. Run it with `goqueue dlq start`." };
+        Option<bool> detach = new("--detach")
+        {
+            Description = "Return immediately while the redrive continues in the cluster. See `goqueue dlq jobs`.",
+        };
         tree.Add(
             group,
-            new Command("redrive", "Send dead letters again.") { topic, reason, key, to, rate, max, maxRedrives, dryRun, detach },
+            new Command("redrive", "Republish dead letters to their source topic.")
+            {
+                topic, reason, key, to, rate, max, maxRedrives, dryRun, detach,
+            },
             new CommandText(
-                "Each letter is done as one when it is stored again; a run that is cut off sends none twice and loses none. Back in their topic, every group gets them again, "
-                + "not only the one that gave them up; use --to for a topic of its own. Ctrl-C ends it.",
-                ("goqueue dlq redrive orders", "all that are there now, back to where they came from"),
-                ("goqueue dlq redrive orders --reason TimeoutException --rate 100", "those of one kind, slowly"),
-                ("goqueue dlq redrive orders --dry-run", "what would be sent, and the id to start it by"),
-                ("goqueue dlq redrive orders --key customer-7 --to orders-by-hand", "those of one key, elsewhere")),
+                "Each dead letter is republished and marked as redriven atomically, so an interrupted redrive neither duplicates nor loses "
+                + "messages. Every consumer group of the source topic receives the redriven messages, not only the group that "
+                + "dead-lettered them. Use --to to redrive to a separate topic. Ctrl-C cancels the redrive.",
+                ("goqueue dlq redrive orders", "redrive all current dead letters to their source topic"),
+                ("goqueue dlq redrive orders --reason TimeoutException --rate 100", "redrive one kind of failure at a limited rate"),
+                ("goqueue dlq redrive orders --dry-run", "preview the redrive and get its ID"),
+                ("goqueue dlq redrive orders --key customer-7 --to orders-by-hand", "redrive one key to another topic")),
             session => session.WithClientAsync(client => DeadLetterCommands.UnlessThereAreNoneAsync(session, client, session.Get(topic), async () =>
             {
                 RedrivesPlanRequest ask = new() { Topic = GoQueueDeadLetters.TopicOf(session.Get(topic)) };
@@ -52,7 +65,10 @@ internal static class RedriveCommand
                 {
                     Redrive shown = session.Get(dryRun) ? plan : await client.Redrives.StartAsync(plan.Id, session.Cancel);
                     session.Results.Write(RedriveResult.OfOne(shown));
-                    session.Notices.Say(session.Get(dryRun) ? $"nothing was sent; do it with `goqueue dlq start {plan.Id}`" : "it goes on by itself; see `goqueue dlq jobs`");
+                    session.Notices.Say(
+                        session.Get(dryRun)
+                            ? $"nothing was redriven; run the plan with `goqueue dlq start {plan.Id}`"
+                            : "the redrive continues in the background; see `goqueue dlq jobs`");
                     return ExitCode.Ok;
                 }
 
@@ -63,18 +79,24 @@ internal static class RedriveCommand
 
     private static void AddDiscard(CommandTree tree, Command group)
     {
-        Argument<string> topic = tree.ExistingTopic("The topic, or its dead-letter topic.");
-        Option<string?> reason = OptionOf.Text("--reason", "Only letters whose reason contains this text.", "TEXT");
-        Option<string?> key = OptionOf.Text("--key", "Only letters with this key.", "KEY");
-        Option<long?> max = OptionOf.Whole("--max", [], "End after so many.", "COUNT", 1, long.MaxValue);
-        Option<bool> dryRun = new("--dry-run") { Description = "Only show how many it would be. `goqueue dlq start` does it." };
+        Argument<string> topic = tree.ExistingTopic("The source topic or its dead-letter topic.");
+        Option<string?> reason = OptionOf.Text("--reason", "Select only dead letters whose reason contains this text.", "TEXT");
+        Option<string?> key = OptionOf.Text("--key", "Select only dead letters with this key.", "KEY");
+        Option<long?> max = OptionOf.Whole("--max", [], "Stop after this many messages.", "COUNT", 1, long.MaxValue);
+        Option<bool> dryRun = new("--dry-run")
+        {
+            Description = "Only count the matching dead letters and create a plan. Run it with `goqueue dlq start`.",
+        };
         tree.Add(
             group,
-            new Command("discard", "Be done with dead letters for good: nobody gets them again.") { topic, reason, key, max, dryRun },
+            new Command("discard", "Permanently discard dead letters, so that they are never redriven.")
+            {
+                topic, reason, key, max, dryRun,
+            },
             new CommandText(
-                "They can be read in the dead-letter topic for as long as that keeps its messages.",
-                ("goqueue dlq discard orders --reason 'no such customer' --dry-run", "how many it would be, and the id to start it by"),
-                ("goqueue dlq discard orders", "all that are there now")),
+                "Discarded messages remain readable in the dead-letter topic until its retention removes them.",
+                ("goqueue dlq discard orders --reason 'no such customer' --dry-run", "count the matching dead letters and get the plan ID"),
+                ("goqueue dlq discard orders", "discard all current dead letters")),
             session => session.WithClientAsync(async client =>
             {
                 RedrivesPlanRequest ask = new() { Topic = GoQueueDeadLetters.TopicOf(session.Get(topic)), Discard = true };
@@ -85,12 +107,13 @@ internal static class RedriveCommand
                 if (session.Get(dryRun))
                 {
                     session.Results.Write(RedriveResult.OfOne(plan));
-                    session.Notices.Say($"nothing was discarded; do it with `goqueue dlq start {plan.Id}`");
+                    session.Notices.Say($"nothing was discarded; run the plan with `goqueue dlq start {plan.Id}`");
                     return ExitCode.Ok;
                 }
 
                 RedriveReport report = await new RedriveWatch(session, client, ask).RunAsync(plan);
-                session.Notices.Say($"{report.Redriven} discarded{(report.Left > 0 ? $", {report.Left} left as not asked for" : string.Empty)}");
+                session.Notices.Say(
+                    $"{report.Redriven} discarded{(report.Left > 0 ? $", {report.Left} skipped (not selected)" : string.Empty)}");
                 return ExitCode.Ok;
             }));
     }
@@ -119,8 +142,8 @@ internal static class RedriveCommand
             session.Results.Write(new CommandResult(new JsonObject { ["redriven"] = report.Redriven, ["left"] = report.Left, ["tooOften"] = report.TooOften }));
         }
 
-        session.Notices.Say($"{report.Redriven} sent again"
-            + (report.Left > 0 ? $", {report.Left} left as not asked for" : string.Empty)
-            + (report.TooOften > 0 ? $", {report.TooOften} left because they were sent again too often before (see --max-redrives)" : string.Empty));
+        session.Notices.Say($"{report.Redriven} redriven"
+            + (report.Left > 0 ? $", {report.Left} skipped (not selected)" : string.Empty)
+            + (report.TooOften > 0 ? $", {report.TooOften} skipped (redrive limit reached; see --max-redrives)" : string.Empty));
     }
 }

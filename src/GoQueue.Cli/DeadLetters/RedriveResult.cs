@@ -12,7 +12,7 @@ internal static class RedriveResult
 {
     public static CommandResult OfMany(IReadOnlyList<Redrive> redrives)
     {
-        ResultTable table = new ResultTable("ID", "STATE", "DEAD-LETTERS", "SENT", "OF", "WHICH", "CHANGED").AlignRight("ID", "SENT", "OF");
+        ResultTable table = new ResultTable("ID", "STATE", "DLQ", "SENT", "TOTAL", "FILTER", "UPDATED").AlignRight("ID", "SENT", "TOTAL");
         JsonArray list = [];
         foreach (Redrive one in redrives)
         {
@@ -27,15 +27,21 @@ internal static class RedriveResult
     {
         ResultTable facts = new ResultTable("REDRIVE", Text(one.Id))
             .Add("state", Word(one))
-            .Add("dead letters", one.Topic)
-            .Add("which", one.Choice)
-            .Add(one.Discard ? "discarded" : "sent", $"{one.Sent} of {one.Letters}")
-            .Add("to", one.Discard ? "nobody" : one.Targets.Count == 0 ? "-" : string.Join(", ", one.Targets.Select(static target => $"{target.Topic} ({target.Letters})")))
-            .Add("rate", one.HasRate ? $"{one.Rate.ToString(CultureInfo.InvariantCulture)} a second" : "as fast as they are stored")
-            .Add("stay", $"{one.Left} not asked for, {one.TooOften} sent too often before");
+            .Add("dead-letter topic", one.Topic)
+            .Add("filter", one.Choice)
+            .Add(one.Discard ? "discarded" : "redriven", $"{one.Sent} of {one.Letters}")
+            .Add(
+                "target",
+                one.Discard
+                    ? "none"
+                    : one.Targets.Count == 0
+                        ? "-"
+                        : string.Join(", ", one.Targets.Select(static target => $"{target.Topic} ({target.Letters})")))
+            .Add("rate", one.HasRate ? $"{one.Rate.ToString(CultureInfo.InvariantCulture)} per second" : "unlimited")
+            .Add("skipped", $"{one.Left} not selected, {one.TooOften} at the redrive limit");
         if (one.Unread > 0)
         {
-            facts.Add("not looked at", $"{one.Unread} offsets, for another plan");
+            facts.Add("not scanned", $"{one.Unread} offsets; create another plan for them");
         }
 
         if (one.HasError)

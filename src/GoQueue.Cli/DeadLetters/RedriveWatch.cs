@@ -9,7 +9,7 @@ namespace GoQueue.Cli.DeadLetters;
 /// <summary>Has plans done while somebody looks on, until no letter is left that was asked for. Who is interrupted ends what runs.</summary>
 internal sealed class RedriveWatch(Session session, GoQueueClient client, RedrivesPlanRequest ask)
 {
-    private readonly string done = ask.Discard ? "discarded" : "sent again";
+    private readonly string done = ask.Discard ? "discarded" : "redriven";
     private long before; // sent by plans that are done
     private long sent;
 
@@ -35,7 +35,11 @@ internal sealed class RedriveWatch(Session session, GoQueueClient client, Redriv
         }
         catch (Exception cut) when (cut is GoQueueException or OperationCanceledException or CommandFailure && sent > 0)
         {
-            throw new CommandFailure(session.Interruption.Happened ? ExitCode.Interrupted : ExitCode.PartlyDone, $"{sent} were {done}, then it ended: {cut.Message}", "repeat it for the rest", cut);
+            throw new CommandFailure(
+                session.Interruption.Happened ? ExitCode.Interrupted : ExitCode.PartlyDone,
+                $"stopped after {sent} messages were {done}: {cut.Message}",
+                "run the command again for the remaining messages",
+                cut);
         }
 
         return new RedriveReport(sent, plan.Left, plan.TooOften);
@@ -63,7 +67,9 @@ internal sealed class RedriveWatch(Session session, GoQueueClient client, Redriv
         before = sent;
         if (end.State != RedriveState.Done)
         {
-            throw CommandFailure.Refused(end.HasError ? end.Error : $"somebody else has ended it: it is {end.State.ToString().ToLowerInvariant()}", "mend the cause and repeat it");
+            throw CommandFailure.Refused(
+                end.HasError ? end.Error : $"another client stopped the redrive; its state is {end.State.ToString().ToLowerInvariant()}",
+                "fix the cause and retry");
         }
     }
 

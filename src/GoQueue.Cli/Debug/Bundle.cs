@@ -27,7 +27,7 @@ internal sealed class Bundle : IDisposable
     {
         if (File.Exists(path) || Directory.Exists(path))
         {
-            throw CommandFailure.Refused($"{path} exists already", "give another name with --file");
+            throw CommandFailure.Refused($"{path} already exists", "specify another path with --file");
         }
 
         FileStreamOptions options = new() { Mode = FileMode.Create, Access = FileAccess.Write };

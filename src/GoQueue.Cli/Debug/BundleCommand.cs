@@ -13,17 +13,20 @@ internal static class BundleCommand
 {
     public static void AddTo(CommandTree tree)
     {
-        Command group = tree.AddGroup(null, new Command("debug", "Collect what helps to find a fault."), CommandText.None);
-        Option<string?> file = OptionOf.Text("--file", "Where to write it. Default goqueue-debug-DATE-TIME.zip in this folder.", "PATH");
-        Option<long?> lines = OptionOf.Whole("--log-lines", [], "Newest lines of each node's log. Default 2000, all that are kept.", "COUNT", 1, 2000);
+        Command group = tree.AddGroup(null, new Command("debug", "Collect diagnostic information."), CommandText.None);
+        Option<string?> file = OptionOf.Text(
+            "--file", "Path of the archive. Default: goqueue-debug-DATE-TIME.zip in the current directory.", "PATH");
+        Option<long?> lines = OptionOf.Whole(
+            "--log-lines", [], "Number of recent log lines per node. Default: 2000, which is all that a node keeps.", "COUNT", 1, 2000);
         tree.Add(
             group,
-            new Command("bundle", "Write settings, metadata, metrics, connections, threads and recent logs of all nodes into one archive, to attach to a bug report.") { file, lines },
+            new Command("bundle", "Collect diagnostics from all nodes into one archive for a bug report.") { file, lines },
             new CommandText(
-                "It holds no messages, keys, headers or secrets. It does hold names of topics and groups, addresses and paths: look through it before you give it away. Nodes that do not answer are named, "
-                + "and the exit code is then 4.",
-                ("goqueue debug bundle", "all of it"),
-                ("goqueue debug bundle --file /tmp/case-17.zip --log-lines 200", "shorter logs")),
+                "The archive contains settings, metadata, metrics, connections, threads and recent logs. It contains no messages, keys, "
+                + "headers or secrets. It does contain topic and group names, addresses and paths, so review it before you share it. If a "
+                + "node does not respond, the command reports it and exits with code 4.",
+                ("goqueue debug bundle", "collect all diagnostics"),
+                ("goqueue debug bundle --file /tmp/case-17.zip --log-lines 200", "include fewer log lines")),
             session => session.WithClientAsync(async client =>
             {
                 DateTimeOffset now = session.Environment.Time.GetUtcNow();
@@ -34,7 +37,9 @@ internal static class BundleCommand
                 session.Streams.WriteText(path + "\n");
                 session.Streams.Output.Flush();
                 bool isPart = nodes.NameSilent(session);
-                session.Notices.Say($"{nodes.Count(static node => node.Answer is not null)} of {nodes.Count} nodes are in it; look through it before you give it away, README.txt says what is inside");
+                session.Notices.Say(
+                    $"collected {nodes.Count(static node => node.Answer is not null)} of {nodes.Count} nodes; review the archive before "
+                    + $"you share it (README.txt describes its contents)");
                 return isPart ? ExitCode.PartlyDone : ExitCode.Ok;
             }));
     }

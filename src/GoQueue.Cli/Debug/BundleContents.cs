@@ -13,18 +13,19 @@ namespace GoQueue.Cli.Debug;
 internal sealed class BundleContents(GoQueueClient client, Bundle bundle, CancellationToken cancellationToken)
 {
     private const string Readme = """
-        What goqueue debug bundle has collected.
+        Diagnostics collected by goqueue debug bundle.
 
-        cluster/          what the cluster has decided, as one node knows it: nodes, partitions, topics with their settings, groups, health, events
-        nodes/NODE/       what each node says of itself:
-          settings.json   every setting, what was given for it, and who wins; of secrets it has the names of their files
-          connections.json  open connections of clients: addresses, names they give themselves, bytes
-          process.json    version, system, threads with the processor time they used
-          metrics.txt     everything that GET /metrics shows, memory included
-          log.txt         the newest lines of the log, oldest first
-        problems.txt      what could not be had, and why; missing when all could
+        cluster/            cluster metadata as seen by one node: nodes, partitions, topics and their settings, groups, health, events
+        nodes/NODE/         reported by each node:
+          settings.json     every setting with its sources and effective value; secrets appear only as file names
+          connections.json  open client connections: addresses, client IDs, bytes
+          process.json      version, operating system, threads and their CPU time
+          metrics.txt       the output of GET /metrics, including memory usage
+          log.txt           the most recent log lines, oldest first
+        problems.txt        items that could not be collected, with the reasons; absent if there were none
 
-        There are no messages, keys or headers in it, and no passwords, keys of certificates or credentials. There are names of topics, groups and hosts, addresses and paths of files.
+        The archive contains no messages, message keys, headers, passwords, private keys or credentials.
+        It does contain topic, group and host names, addresses and file paths.
 
         """;
 

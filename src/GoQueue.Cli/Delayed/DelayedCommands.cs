@@ -20,8 +20,10 @@ internal static class DelayedCommands
     {
         Command group = tree.AddGroup(
             null,
-            new Command("delayed", "Delayed messages that wait for their time."),
-            new CommandText("They are published with goqueue produce --delay or --deliver-at. Partition and offset name one until it is delivered, and so does its schedule key if it was given one."));
+            new Command("delayed", "Inspect, cancel and reschedule delayed messages."),
+            new CommandText(
+                "Publish delayed messages with goqueue produce --delay or --deliver-at. Until a message is delivered, it is identified by "
+                + "its partition and offset, or by its schedule key if it has one."));
         AddList(tree, group);
         AddCancel(tree, group);
         AddMove(tree, group);
@@ -33,8 +35,10 @@ internal static class DelayedCommands
         Argument<string> topic = tree.ExistingTopic();
         tree.Add(
             group,
-            new Command("stats", "Show how many messages wait and were delivered, and how late.") { topic },
-            new CommandText("Lateness counts since the leaders of the partitions began.", ("goqueue delayed stats orders", "of all partitions together")),
+            new Command("stats", "Show the number of pending and delivered messages, and the delivery lateness.") { topic },
+            new CommandText(
+                "Lateness statistics restart when a partition's leader changes.",
+                ("goqueue delayed stats orders", "show totals over all partitions")),
             session => session.WithClientAsync(async client =>
             {
                 string name = session.Get(topic);
@@ -50,11 +54,11 @@ internal static class DelayedCommands
     private static void AddList(CommandTree tree, Command group)
     {
         Argument<string> topic = tree.ExistingTopic();
-        Option<long?> max = OptionOf.Whole("--max", [], "Show so many at most. Default 20.", "COUNT", 0, 10_000);
+        Option<long?> max = OptionOf.Whole("--max", [], "Maximum number of messages to show. Default: 20.", "COUNT", 0, 10_000);
         tree.Add(
             group,
-            new Command("list", "Show the next messages that are due, and how many wait.") { topic, max },
-            new CommandText(string.Empty, ("goqueue delayed list orders", "the next twenty")),
+            new Command("list", "List the delayed messages that are due next, and count all pending ones.") { topic, max },
+            new CommandText(string.Empty, ("goqueue delayed list orders", "list the next 20 messages")),
             session => session.WithClientAsync(async client =>
             {
                 string name = session.Get(topic);
@@ -73,7 +77,8 @@ internal static class DelayedCommands
                 }
 
                 session.Results.Write(new CommandResult(new JsonObject { ["topic"] = name, ["count"] = count, ["messages"] = list }, table));
-                session.Notices.Say(string.Create(CultureInfo.InvariantCulture, $"{count} {(count == 1 ? "message waits" : "messages wait")}"));
+                session.Notices.Say(
+                    string.Create(CultureInfo.InvariantCulture, $"{count} {(count == 1 ? "message pending" : "messages pending")}"));
                 return ExitCode.Ok;
             }));
     }
@@ -81,17 +86,20 @@ internal static class DelayedCommands
     private static void AddCancel(CommandTree tree, Command group)
     {
         Argument<string> topic = tree.ExistingTopic();
-        Argument<string[]> place = new("place") { Description = "Its partition and offset, as produce or delayed list showed them.", Arity = new ArgumentArity(0, 2) };
+        Argument<string[]> place = new("partition-and-offset")
+        {
+            Description = "Partition and offset of the message, as shown by produce or delayed list.", Arity = new ArgumentArity(0, 2),
+        };
         Option<string?> scheduleKey = Key();
-        Command command = new("cancel", "Never deliver a message.") { topic, place, scheduleKey };
+        Command command = new("cancel", "Cancel a delayed message.") { topic, place, scheduleKey };
         PlanOptions plans = PlanOptions.Of(command);
         tree.Add(
             group,
             command,
             new CommandText(
                 string.Empty,
-                ("goqueue delayed cancel orders 2 41", "the message of partition 2 that was published at offset 41"),
-                ("goqueue delayed cancel orders --schedule-key reminder-17", "the one that waits under this schedule key")),
+                ("goqueue delayed cancel orders 2 41", "cancel the message published at offset 41 of partition 2"),
+                ("goqueue delayed cancel orders --schedule-key reminder-17", "cancel the message with this schedule key")),
             session => session.WithClientAsync(async client =>
             {
                 (string name, string? key) = (session.Get(topic), session.Get(scheduleKey));
@@ -104,17 +112,21 @@ internal static class DelayedCommands
     private static void AddMove(CommandTree tree, Command group)
     {
         Argument<string> topic = tree.ExistingTopic();
-        Argument<string[]> words = new("place-and-time") { Description = "Its partition and offset, then its new time: RFC 3339, ms since 1970, or now.", Arity = new ArgumentArity(1, 3) };
+        Argument<string[]> words = new("partition-offset-and-time")
+        {
+            Description = "Partition and offset of the message, then its new delivery time: RFC 3339, Unix milliseconds, or now.",
+            Arity = new ArgumentArity(1, 3),
+        };
         Option<string?> scheduleKey = Key();
-        Command command = new("move", "Deliver a message at another time.") { topic, words, scheduleKey };
+        Command command = new("move", "Change the delivery time of a delayed message.") { topic, words, scheduleKey };
         PlanOptions plans = PlanOptions.Of(command);
         tree.Add(
             group,
             command,
             new CommandText(
                 string.Empty,
-                ("goqueue delayed move orders 2 41 2026-01-31T12:00:00Z", "then"),
-                ("goqueue delayed move orders now --schedule-key reminder-17", "at once")),
+                ("goqueue delayed move orders 2 41 2026-01-31T12:00:00Z", "deliver the message at a new time"),
+                ("goqueue delayed move orders now --schedule-key reminder-17", "deliver the message immediately")),
             session => session.WithClientAsync(async client =>
             {
                 (string name, string? key) = (session.Get(topic), session.Get(scheduleKey));
@@ -125,7 +137,8 @@ internal static class DelayedCommands
             }));
     }
 
-    private static Option<string?> Key() => OptionOf.Text("--schedule-key", "Instead of partition and offset: the key that it was published with.", "KEY");
+    private static Option<string?> Key() =>
+        OptionOf.Text("--schedule-key", "Identify the message by its schedule key instead of its partition and offset.", "KEY");
 
     /// <exception cref="CommandFailure">It is not said which message is meant.</exception>
     private static (int Partition, long Offset) Place(string[] words, string? key) => (words, key) switch
@@ -133,7 +146,7 @@ internal static class DelayedCommands
         ([], not null) => default,
         ([var partition, var offset], null) when int.TryParse(partition, NumberStyles.None, CultureInfo.InvariantCulture, out int number)
             && long.TryParse(offset, NumberStyles.None, CultureInfo.InvariantCulture, out long at) => (number, at),
-        _ => throw CommandFailure.Usage("it is not said which message", "give its partition and offset, two numbers, or its --schedule-key"),
+        _ => throw CommandFailure.Usage("no message specified", "specify its partition and offset as two numbers, or use --schedule-key"),
     };
 
     private static async Task<ExitCode> ChangeAsync(Session session, Func<Task<IPlannedResponse>> change, string what)
@@ -149,7 +162,8 @@ internal static class DelayedCommands
         }
         catch (GoQueueException gone) when (gone.Code == ErrorCode.AlreadyDelivered)
         {
-            throw CommandFailure.Refused("the message does not wait any more", "it was delivered, or cancelled before; see goqueue delayed list");
+            throw CommandFailure.Refused(
+                "the message is no longer pending", "it has already been delivered or cancelled; see `goqueue delayed list`");
         }
     }
 

@@ -20,7 +20,7 @@ internal static class ClusterWelcome
     {
         string http = security is null ? "http" : "https";
         StringBuilder text = new();
-        text.AppendLine(CultureInfo.InvariantCulture, $"A cluster of {nodes.Count} is running. Stop it with Ctrl-C.");
+        text.AppendLine(CultureInfo.InvariantCulture, $"A cluster of {nodes.Count} nodes is running. Stop it with Ctrl-C.");
         text.AppendLine();
         foreach ((DevNode node, ReadyLine ready) in nodes.Zip(lines))
         {
@@ -30,9 +30,9 @@ internal static class ClusterWelcome
         ReadyLine first = lines[0];
         text.AppendLine(CultureInfo.InvariantCulture, $"  console {http}://{first.Http}/console");
         ReadyLine second = lines[1];
-        text.AppendLine(CultureInfo.InvariantCulture, $"  data in {data}{(ephemeral ? "  (deleted at the end)" : string.Empty)}");
+        text.AppendLine(CultureInfo.InvariantCulture, $"  data in {data}{(ephemeral ? "  (deleted on exit)" : string.Empty)}");
         text.AppendLine();
-        text.AppendLine("Try next, in another terminal; any node answers:");
+        text.AppendLine("Try next, in another terminal (any node accepts these commands):");
         text.AppendLine();
         string one = security?.ContextOption ?? $" --server {first.Grpc}";
         string other = security?.ContextOption ?? $" --server {second.Grpc}";

@@ -27,20 +27,35 @@ internal sealed class DevCommand
     // Long enough to look at a cluster without one of its nodes.
     private static readonly TimeSpan UsualRestart = TimeSpan.FromSeconds(20);
 
-    private readonly Option<string?> data = OptionOf.Text("--data", "Folder of the data; made when it does not exist. Default ./goqueue-data.", "DIR");
-    private readonly Option<bool> ephemeral = OptionOf.Flag("--ephemeral", "Keep the data in a temporary folder that is deleted at the end.");
-    private readonly Option<long?> nodes = OptionOf.Whole("--nodes", [], $"Start a cluster of so many servers. Default 1.", "COUNT", 1, MostNodes);
-    private readonly Option<TimeSpan?> restartAfter = OptionOf.Duration("--restart-after", "With --nodes: how long a node that ended stays away before it is started again. Default 20s.");
-    private readonly Option<long?> httpPort = OptionOf.Whole("--http-port", [], "Port for HTTP; 0 takes a free one. Default 8080, or a free one when that is taken.", "PORT", 0, 65535);
-    private readonly Option<long?> grpcPort = OptionOf.Whole("--grpc-port", [], "Port for gRPC; 0 takes a free one. Default 9000, or a free one when that is taken.", "PORT", 0, 65535);
-    private readonly Option<long?> kafkaPort = OptionOf.Whole("--kafka-port", [], "Port for Kafka clients; 0 takes a free one. Default 9092, or a free one when that is taken or --http-port is 0.", "PORT", 0, 65535);
-    private readonly Option<long?> metricsPort = OptionOf.Whole("--metrics-port", [], "Port for metrics; 0 takes a free one. Default 9090, or a free one when that is taken.", "PORT", 0, 65535);
-    private readonly Option<string?> bind = OptionOf.Text("--bind", "Address to listen on. Default 127.0.0.1, this machine only.", "ADDRESS");
-    private readonly Option<bool> secure = OptionOf.Flag("--secure", "Turn on TLS and authentication. Certificates and an admin's key are made in a folder beside the data, and a context that uses them.");
-    private readonly Option<bool> logs = OptionOf.Flag("--logs", "Show the server's log on standard error; with --verbose at level debug.");
+    private readonly Option<string?> data = OptionOf.Text(
+        "--data", "Data directory, created if necessary. Default: ./goqueue-data.", "DIR");
+    private readonly Option<bool> ephemeral = OptionOf.Flag(
+        "--ephemeral", "Store the data in a temporary directory that is deleted on exit.");
+    private readonly Option<long?> nodes = OptionOf.Whole("--nodes", [], "Number of nodes to start. Default: 1.", "COUNT", 1, MostNodes);
+    private readonly Option<TimeSpan?> restartAfter = OptionOf.Duration(
+        "--restart-after", "With --nodes: delay before a node that has exited is restarted. Default: 20s.");
+    private readonly Option<long?> httpPort = OptionOf.Whole(
+        "--http-port", [], "HTTP port; 0 selects a free port. Default: 8080, or a free port if 8080 is in use.", "PORT", 0, 65535);
+    private readonly Option<long?> grpcPort = OptionOf.Whole(
+        "--grpc-port", [], "gRPC port; 0 selects a free port. Default: 9000, or a free port if 9000 is in use.", "PORT", 0, 65535);
+    private readonly Option<long?> kafkaPort = OptionOf.Whole(
+        "--kafka-port",
+        [],
+        "Kafka port; 0 selects a free port. Default: 9092, or a free port if 9092 is in use or --http-port is 0.",
+        "PORT",
+        0,
+        65535);
+    private readonly Option<long?> metricsPort = OptionOf.Whole(
+        "--metrics-port", [], "Metrics port; 0 selects a free port. Default: 9090, or a free port if 9090 is in use.", "PORT", 0, 65535);
+    private readonly Option<string?> bind = OptionOf.Text(
+        "--bind", "Address to listen on. Default: 127.0.0.1 (this machine only).", "ADDRESS");
+    private readonly Option<bool> secure = OptionOf.Flag(
+        "--secure",
+        "Enable TLS and authentication. Creates certificates and an admin key next to the data directory, and a context that uses them.");
+    private readonly Option<bool> logs = OptionOf.Flag("--logs", "Print the server log on standard error. Add --verbose for debug level.");
     private readonly Argument<string[]> serverArguments = new("server-arguments")
     {
-        Description = "Further arguments for goqueue-server, after --.",
+        Description = "Additional arguments for goqueue-server, after --.",
         Arity = ArgumentArity.ZeroOrMore,
         DefaultValueFactory = _ => [],
     };
@@ -52,21 +67,24 @@ internal sealed class DevCommand
         DevCommand dev = new();
         tree.Add(
             null,
-            new Command("dev", "Start a broker on this machine, for development.")
+            new Command("dev", "Start a local broker or cluster for development.")
             {
                 dev.data, dev.ephemeral, dev.nodes, dev.restartAfter, dev.httpPort, dev.grpcPort, dev.kafkaPort, dev.metricsPort, dev.bind, dev.secure, dev.logs, dev.serverArguments,
             },
             new CommandText(
-                "It starts the goqueue-server that is beside goqueue (or the one in GOQUEUE_SERVER_EXE), says where it listens, and ends with it. "
-                + "The exit code is the server's. The first Ctrl-C lets the server finish in good order, the second cuts that short. "
-                + "With -o json the ready line is printed instead of the greeting. With --nodes the servers n1, n2, ... form a cluster, each with a folder of its own "
-                + "in the data folder and the ports that follow the named ones; they stop one after the other. When one ends by itself or is killed, the others go on, and it is started again after --restart-after.",
-                ("goqueue dev", "a broker on the usual ports, data in ./goqueue-data"),
-                ("goqueue dev --nodes 3", "a cluster of three; kill one and see: the others go on, and it comes back"),
-                ("goqueue dev --secure --nodes 3", "a cluster with TLS on every port that asks who calls; other terminals have a context for it"),
-                ("goqueue dev --ephemeral --http-port 0 --grpc-port 0 --metrics-port 0 -o json", "a throw-away broker on free ports, for a test script"),
-                ("goqueue dev --logs --verbose", "with its log, in detail"),
-                ("goqueue dev --logs -- --config broker.yaml", "with its log, and a further argument for the server")),
+                "The command starts the goqueue-server next to goqueue (or the one named by GOQUEUE_SERVER_EXE), prints its addresses, and "
+                + "exits with the server's exit code. The first Ctrl-C shuts the server down gracefully, and the second stops it "
+                + "immediately. With -o json, the command prints one JSON line instead of the welcome text.\n\n"
+                + "With --nodes, the servers n1, n2, ... form a cluster. Each node uses its own subdirectory of the data directory, and "
+                + "port numbers count up from the specified ones. On shutdown, the nodes stop one at a time. If a node exits or is killed, "
+                + "the others keep running and the node is restarted after --restart-after.",
+                ("goqueue dev", "start a broker on the default ports with data in ./goqueue-data"),
+                ("goqueue dev --nodes 3", "start a three-node cluster; kill a node to see failover and recovery"),
+                ("goqueue dev --secure --nodes 3", "start a cluster with TLS and authentication, and create a context for it"),
+                ("goqueue dev --ephemeral --http-port 0 --grpc-port 0 --metrics-port 0 -o json",
+                    "start a temporary broker on free ports for a test script"),
+                ("goqueue dev --logs --verbose", "show the server log at debug level"),
+                ("goqueue dev --logs -- --config broker.yaml", "show the server log and pass an argument to the server")),
             dev.RunAsync);
     }
 
@@ -75,7 +93,9 @@ internal sealed class DevCommand
         session.Exclusive(data, ephemeral);
         if (!IPAddress.TryParse(session.Get(bind) ?? "127.0.0.1", out IPAddress? address))
         {
-            throw CommandFailure.Usage($"'{session.Get(bind)}' is not an IP address", "use --bind 127.0.0.1 for this machine only or --bind 0.0.0.0 for all networks");
+            throw CommandFailure.Usage(
+                $"'{session.Get(bind)}' is not an IP address",
+                "use --bind 127.0.0.1 for this machine only, or --bind 0.0.0.0 for all interfaces");
         }
 
         ServerExecutable executable = ServerExecutable.Find(session.Environment.BaseDirectory, session.Environment.Variable);
@@ -142,7 +162,9 @@ internal sealed class DevCommand
         Task first = await Task.WhenAny(cluster.Ready, cluster.EndOfStart, asked, Task.Delay(PatienceBeforeNote, session.Environment.Time));
         if (first != cluster.EndOfStart && !cluster.Ready.IsCompleted && !asked.IsCompleted)
         {
-            session.Notices.Say("the cluster is still starting; after a crash each server checks its log first" + (session.Get(logs) ? string.Empty : " (--logs shows more)"));
+            session.Notices.Say(
+                "the cluster is still starting; after a crash, each server recovers its log first"
+                + (session.Get(logs) ? string.Empty : " (--logs shows more)"));
             await Task.WhenAny(cluster.Ready, cluster.EndOfStart, asked);
         }
 
@@ -159,14 +181,14 @@ internal sealed class DevCommand
         if (!session.Interruption.Happened)
         {
             DevNode gone = cluster.Nodes.First(node => node.Server.Ended.IsCompleted);
-            session.Notices.Say($"node {gone.Plan.Id} did not come up; the others are stopped");
+            session.Notices.Say($"node {gone.Plan.Id} failed to start; stopping the other nodes");
             Explain(session, gone.Server, await gone.Server.Ended, started: gone.Server.Ready.IsCompleted);
             await cluster.StopAsync(session.Interruption);
             return await gone.Server.Ended is not 0 and int code ? (ExitCode)code : ExitCode.Refused;
         }
 
         ExitCode end = await cluster.StopAsync(session.Interruption);
-        session.Notices.Say(temporary ? "stopped; the data is deleted" : $"stopped; the data stays in {folder}");
+        session.Notices.Say(temporary ? "stopped; the data was deleted" : $"stopped; the data is kept in {folder}");
         return end;
     }
 
@@ -184,18 +206,20 @@ internal sealed class DevCommand
                 Explain(session, node.Server, code, started: node.Server.Ready.IsCompleted);
             }
 
-            string end = $"node {plan.Id} {(isKilled ? "was killed" : "is gone")} (process {node.Server.ProcessId})";
+            string end = $"node {plan.Id} {(isKilled ? "was killed" : "exited")} (process {node.Server.ProcessId})";
             if (!node.Server.Ready.IsCompleted)
             {
-                session.Notices.Say($"{end}; as it did not come up, it is not started again");
+                session.Notices.Say($"{end}; it is not restarted because it failed during startup");
                 await asked;
                 return;
             }
 
-            session.Notices.Say($"{end}; the others go on, and it is started again in {DurationText.Format(pause)}");
+            session.Notices.Say($"{end}; the other nodes keep running, and it restarts in {DurationText.Format(pause)}");
             if (cluster.Nodes.FirstOrDefault(other => !other.Server.Ended.IsCompleted) is { } living)
             {
-                session.Notices.Say($"  look meanwhile: {ProgramName.Find(session.Environment)} cluster health{security?.ContextOption ?? $" --server {(await living.Server.Ready).Grpc}"}");
+                session.Notices.Say(
+                    $"  check the cluster: {ProgramName.Find(session.Environment)} cluster "
+                    + $"health{security?.ContextOption ?? $" --server {(await living.Server.Ready).Grpc}"}");
             }
 
             if (await Task.WhenAny(Task.Delay(pause, session.Environment.Time), asked) == asked)
@@ -206,7 +230,7 @@ internal sealed class DevCommand
             node.Replace(await start(plan));
             if (await Task.WhenAny(node.Server.Ready, node.Server.Ended, asked) == node.Server.Ready)
             {
-                session.Notices.Say($"node {plan.Id} is back (process {node.Server.ProcessId})");
+                session.Notices.Say($"node {plan.Id} restarted (process {node.Server.ProcessId})");
             }
         }
     }
@@ -271,7 +295,9 @@ internal sealed class DevCommand
         Task first = await Task.WhenAny(server.Ready, server.Ended, Task.Delay(PatienceBeforeNote));
         if (first != server.Ready && first != server.Ended)
         {
-            session.Notices.Say("the server is still starting; after a crash it checks its log first" + (session.Get(logs) ? string.Empty : " (--logs shows more)"));
+            session.Notices.Say(
+                "the server is still starting; after a crash, it recovers its log first"
+                + (session.Get(logs) ? string.Empty : " (--logs shows more)"));
             await Task.WhenAny(server.Ready, server.Ended);
         }
 
@@ -289,7 +315,7 @@ internal sealed class DevCommand
         }
         else if (asked)
         {
-            session.Notices.Say(temporary ? "stopped; the data is deleted" : $"stopped; the data stays in {folder}");
+            session.Notices.Say(temporary ? "stopped; the data was deleted" : $"stopped; the data is kept in {folder}");
         }
 
         return (ExitCode)code;
@@ -316,7 +342,9 @@ internal sealed class DevCommand
         }
         catch (CommandFailure unusable)
         {
-            session.Notices.Say($"no context is kept: {unusable.Message}; name the server, --tls-ca {security!.Authority} and --key-file {security.KeyFile} yourself");
+            session.Notices.Say(
+                $"could not save a context: {unusable.Message}; pass --server, --tls-ca {security!.Authority} and --key-file "
+                + $"{security.KeyFile} explicitly");
         }
     }
 
@@ -330,8 +358,9 @@ internal sealed class DevCommand
             }
         }
 
-        session.Notices.Say($"goqueue: the server {(started ? "ended" : "did not start")} (exit code {code})");
-        session.Notices.Say($"  next: read the lines above{(session.Get(logs) ? string.Empty : ", run again with --logs for all of them")}");
+        session.Notices.Say($"goqueue: the server {(started ? "exited" : "did not start")} (exit code {code})");
+        session.Notices.Say(
+            $"  next: read the log lines above{(session.Get(logs) ? string.Empty : ", or run again with --logs for the full log")}");
     }
 
     private static string Port(int port) => port.ToString(CultureInfo.InvariantCulture);

@@ -34,11 +34,12 @@ internal sealed class PortChoice(IPAddress bind)
         if (asked is not null)
         {
             throw CommandFailure.Refused(
-                $"port {port} for {listener} is taken on {bind}",
-                $"choose another with {option} PORT ({option} 0 takes a free one), or find its owner with `ss -ltnp 'sport = :{port}'`");
+                $"port {port} for {listener} is in use on {bind}",
+                $"choose another with {option} PORT ({option} 0 selects a free port), or find the process that uses it with `ss -ltnp "
+                + $"'sport = :{port}'`");
         }
 
-        notes.Add($"port {port} for {listener} is taken; using a free one (choose with {option} PORT)");
+        notes.Add($"port {port} for {listener} is in use; using a free port (choose one with {option} PORT)");
         return 0;
     }
 
@@ -54,13 +55,14 @@ internal sealed class PortChoice(IPAddress bind)
         int free = Enumerable.Range(0, Attempts).Select(static _ => Random.Shared.Next(FirstKnown, LastKnown)).FirstOrDefault(port => !known.Contains(port) && IsFree(port));
         if (free == 0)
         {
-            throw CommandFailure.Refused($"no port between {FirstKnown} and {LastKnown} is free for {listener} on {bind}", "see what listens there with `ss -ltnp`");
+            throw CommandFailure.Refused(
+                $"no port between {FirstKnown} and {LastKnown} is free for {listener} on {bind}", "list the ports in use with `ss -ltnp`");
         }
 
         known.Add(free);
         if (usual != 0)
         {
-            notes.Add($"port {usual} for {listener} is taken; using {free}");
+            notes.Add($"port {usual} for {listener} is in use; using {free}");
         }
 
         return free;

@@ -14,7 +14,9 @@ internal sealed record ServerExecutable(string Path)
         {
             return File.Exists(named)
                 ? new ServerExecutable(System.IO.Path.GetFullPath(named))
-                : throw CommandFailure.Refused($"GOQUEUE_SERVER_EXE names {named}, which does not exist", "correct it, or unset it to use the goqueue-server beside goqueue");
+                : throw CommandFailure.Refused(
+                    $"GOQUEUE_SERVER_EXE is set to {named}, which does not exist",
+                    "correct it, or unset it to use the goqueue-server next to goqueue");
         }
 
         foreach (string candidate in new[] { "goqueue-server", "goqueue-server.dll" })
@@ -27,8 +29,8 @@ internal sealed record ServerExecutable(string Path)
         }
 
         throw CommandFailure.Refused(
-            $"goqueue-server is not beside goqueue in {baseDirectory}",
-            "build both with `make build` and run bin/goqueue, or name the server in GOQUEUE_SERVER_EXE");
+            $"goqueue-server was not found next to goqueue in {baseDirectory}",
+            "build both with `make build` and run bin/goqueue, or set GOQUEUE_SERVER_EXE to the server's path");
     }
 
     /// <summary>

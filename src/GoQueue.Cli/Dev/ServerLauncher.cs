@@ -45,6 +45,7 @@ internal static class ServerLauncher
 
         _ = NativeMethods.Execute(command[0], [.. command, null]);
         throw CommandFailure.Refused(
-            $"cannot start {command[0]}: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}", "build it again, or name another in GOQUEUE_SERVER_EXE");
+            $"cannot start {command[0]}: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}",
+            "rebuild it, or set GOQUEUE_SERVER_EXE to another server");
     }
 }

@@ -35,7 +35,7 @@ internal static class Welcome
             text.AppendLine(CultureInfo.InvariantCulture, $"  metrics   {http}://{ready.Metrics}/metrics");
         }
 
-        text.AppendLine(CultureInfo.InvariantCulture, $"  data      {data}{(ephemeral ? "  (deleted at the end)" : string.Empty)}");
+        text.AppendLine(CultureInfo.InvariantCulture, $"  data      {data}{(ephemeral ? "  (deleted on exit)" : string.Empty)}");
         text.AppendLine();
         text.AppendLine("Try next, in another terminal:");
         text.AppendLine();

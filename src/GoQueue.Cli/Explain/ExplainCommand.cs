@@ -12,24 +12,28 @@ internal static class ExplainCommand
     public static void AddTo(CommandTree tree, Command message)
     {
         Argument<string> topic = tree.ExistingTopic();
-        Argument<int> partition = new("partition") { Description = "Number of the partition." };
+        Argument<int> partition = new("partition") { Description = "Partition number." };
         Argument<long> offset = new("offset") { Description = "Offset of the message." };
-        Option<string?> group = OptionOf.Text("--group", "Only for this group. Default: every group that reads the topic.", "GROUP");
+        Option<string?> group = OptionOf.Text("--group", "Show only this group. Default: all groups that consume the topic.", "GROUP");
         tree.Add(
             message,
-            new Command("explain", "Say where one message is and why: readable, expired or removed; done, in work, waiting or given up by each group.") { topic, partition, offset, group },
+            new Command("explain", "Explain the state of a message in the log and in each consumer group.")
+            {
+                topic, partition, offset, group,
+            },
             new CommandText(
-                "It asks for the bounds of the partition, the message itself, the place of each group and the dead letters, and says which of these its answer rests on. Brokers count what is in work, "
-                + "they do not name it: where only the count is known, that is said.",
-                ("goqueue message explain orders 2 4711", "what happened to the message at offset 4711 of partition 2"),
-                ("goqueue message explain orders 2 4711 --group billing", "to one group only")),
+                "The command checks the partition's offsets, the message itself, each group's committed offset and delivery state, and the "
+                + "dead-letter topic. It reports whether the message is readable, expired or removed, and whether each group has "
+                + "acknowledged it (settled), has it in flight (in work), has yet to receive it (waiting) or has dead-lettered it.",
+                ("goqueue message explain orders 2 4711", "explain the message at offset 4711 of partition 2"),
+                ("goqueue message explain orders 2 4711 --group billing", "explain it for one group only")),
             session => session.WithClientAsync(async client =>
             {
                 MessageInquiry inquiry = new(client, session.Get(topic), session.Get(partition), session.Get(offset), session.Cancel);
-                ResultTable table = new("WHERE", "STATE", "WHY");
+                ResultTable table = new("SCOPE", "STATE", "DETAILS");
                 JsonArray groups = [];
                 Finding log = await inquiry.AskLogAsync();
-                table.Add("the log", log.State, log.Why);
+                table.Add("log", log.State, log.Why);
                 foreach (string name in session.Get(group) is { } only ? [only] : await inquiry.GroupsAsync())
                 {
                     if (await inquiry.AskGroupAsync(name) is { } found)
@@ -39,7 +43,8 @@ internal static class ExplainCommand
                     }
                     else if (session.IsGiven(group))
                     {
-                        throw CommandFailure.Refused($"group {name} does not read topic {session.Get(topic)}", "leave out --group to see those that do");
+                        throw CommandFailure.Refused(
+                            $"group {name} does not consume topic {session.Get(topic)}", "omit --group to see the groups that do");
                     }
                 }
 

@@ -14,8 +14,8 @@ internal static class FailureTranslation
         GoQueueException failure => OfServer(failure, server: null),
         UnauthorizedAccessException or IOException => CommandFailure.Refused(exception.Message, "check the path and its permissions", exception),
         _ => CommandFailure.Refused(
-            $"something went wrong here that should not: {exception.GetType().Name}: {exception.Message}",
-            "run it again with --verbose and report the whole output",
+            $"unexpected internal error: {exception.GetType().Name}: {exception.Message}",
+            "run the command again with --verbose and include the full output in a bug report",
             exception),
     };
 
@@ -25,33 +25,43 @@ internal static class FailureTranslation
         ErrorCode.Unreachable when IsAboutTls(failure) => new CommandFailure(
             ExitCode.CannotConnect,
             failure.Detail.TrimEnd('.'),
-            "name the authority of the nodes with --tls-ca, or another address with --server",
+            "specify the CA certificate of the nodes with --tls-ca, or another address with --server",
             failure),
         ErrorCode.Unreachable when IsOtherProtocol(failure) => new CommandFailure(
             ExitCode.CannotConnect,
-            $"{server?.ToString() ?? "the server"} answers, but not in gRPC",
-            "name the gRPC port with --server, usually 9000; 8080 is usually the one for HTTP",
+            $"{server?.ToString() ?? "the server"} responded, but not with gRPC",
+            "specify the gRPC port with --server; it is usually 9000, and 8080 is usually the HTTP port",
             failure),
         ErrorCode.Unreachable => new CommandFailure(
             ExitCode.CannotConnect,
             server is { All.Count: > 1 } ? $"cannot connect to any of {string.Join(", ", server.All)}: {failure.Detail}" : $"cannot connect to {server?.ToString() ?? "the server"}: {failure.Detail}",
-            "start one with `goqueue dev`, or name another with --server HOST:PORT",
+            "start a broker with `goqueue dev`, or specify another address with --server HOST:PORT",
             failure),
-        ErrorCode.MalformedRequest => Refused(failure, "begin the address with https:// if the node asks for that, else use goqueue and goqueue-server of the same version"),
-        ErrorCode.UnknownTopic => Refused(failure, "create it with `goqueue topic create NAME`, or see what there is with `goqueue topic list`"),
+        ErrorCode.MalformedRequest => Refused(
+            failure,
+            "if the node requires TLS, prefix the address with https://; otherwise use the same version of goqueue and goqueue-server"),
+        ErrorCode.UnknownTopic =>
+            Refused(failure, "create it with `goqueue topic create NAME`, or list the topics with `goqueue topic list`"),
         ErrorCode.TopicAlreadyExists => Refused(failure, "choose another name, or add --if-not-exists"),
-        ErrorCode.UnknownPartition => Refused(failure, "see the partitions with `goqueue topic describe NAME`"),
-        ErrorCode.OffsetOutOfRange => Refused(failure, "see what there is with `goqueue offsets NAME`, or read with --from-beginning"),
+        ErrorCode.UnknownPartition => Refused(failure, "list the partitions with `goqueue topic describe NAME`"),
+        ErrorCode.OffsetOutOfRange => Refused(failure, "check the available offsets with `goqueue offsets NAME`, or use --from-beginning"),
         ErrorCode.LogTruncated when failure.Truncation is { } lost => Refused(
             failure,
-            $"undo what those messages did if need be, then read on with `goqueue consume {lost.Topic} --partition {lost.Partition} --offset {lost.DivergesAt}`, or let it go on by itself with --on-truncation continue"),
-        ErrorCode.MessageTooLarge => Refused(failure, "send less at once, or raise the limit with `goqueue topic alter NAME --max-message-bytes SIZE`"),
-        ErrorCode.InvalidReplicationFactor => Refused(failure, "see the nodes with `goqueue cluster brokers`, add some, or ask for fewer replicas with --replication-factor"),
-        ErrorCode.NotEnoughReplicas => Refused(failure, "see what is missing with `goqueue cluster health`"),
-        ErrorCode.PreconditionFailed => Refused(failure, "look at how it is by now, and repeat"),
-        ErrorCode.UnknownGroup => Refused(failure, "see what there is with `goqueue group list`; `goqueue consume TOPIC --group NAME` makes one"),
-        ErrorCode.GroupNotEmpty => Refused(failure, "see its members with `goqueue group describe NAME`, and stop them first; a reset can take the plan of a dry run instead"),
-        ErrorCode.GroupTypeMismatch => Refused(failure, "add or leave out --exclusive, or use another --group"),
+            $"undo the effects of the truncated messages if necessary, then resume with `goqueue consume {lost.Topic} --partition "
+            + $"{lost.Partition} --offset {lost.DivergesAt}`, or resume automatically with --on-truncation continue"),
+        ErrorCode.MessageTooLarge => Refused(
+            failure, "send smaller messages or batches, or raise the limit with `goqueue topic alter NAME --max-message-bytes SIZE`"),
+        ErrorCode.InvalidReplicationFactor =>
+            Refused(failure, "list the nodes with `goqueue cluster brokers`, then add nodes or lower --replication-factor"),
+        ErrorCode.NotEnoughReplicas => Refused(failure, "find the unavailable replicas with `goqueue cluster health`"),
+        ErrorCode.PreconditionFailed => Refused(failure, "check the current state and retry"),
+        ErrorCode.UnknownGroup =>
+            Refused(failure, "list the groups with `goqueue group list`; `goqueue consume TOPIC --group NAME` creates one"),
+        ErrorCode.GroupNotEmpty => Refused(
+            failure,
+            "list its members with `goqueue group describe NAME` and stop them first; to reset the offsets of an active group, apply a "
+            + "dry-run plan with --file"),
+        ErrorCode.GroupTypeMismatch => Refused(failure, "add or remove --exclusive, or use another --group"),
         _ => Refused(failure, failure.Advice),
     };
 

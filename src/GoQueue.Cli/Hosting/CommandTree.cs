@@ -41,10 +41,11 @@ internal sealed class CommandTree
     {
         this.environment = environment;
         this.interruption = interruption;
-        Root = new RootCommand("Topics, messages and measurements of a GoQueue broker, from the command line.");
+        Root = new RootCommand(
+            "Command-line client for GoQueue: manage clusters and topics, produce and consume messages, and run benchmarks.");
         Root.Directives.Clear();
         Root.Options.Clear();
-        HelpOption help = new("--help", "-h") { Description = "Show what this command does and takes.", Recursive = true };
+        HelpOption help = new("--help", "-h") { Description = "Show help for this command.", Recursive = true };
         help.Action = new HelpWithExamples(help.Action!, this);
         Root.Options.Add(help);
         Globals.AddTo(Root);
@@ -104,7 +105,7 @@ internal sealed class CommandTree
     }
 
     /// <summary>An argument that names a topic the server has; shells complete it by asking the server.</summary>
-    public Argument<string> ExistingTopic(string description = "Name of the topic.")
+    public Argument<string> ExistingTopic(string description = "Topic name.")
     {
         Argument<string> topic = new("topic") { Description = description };
         topicNames.Add(topic);

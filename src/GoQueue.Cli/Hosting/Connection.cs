@@ -22,7 +22,8 @@ internal static class Connection
         }
         catch (ArgumentException wrong)
         {
-            throw CommandFailure.Usage(wrong.Message, "name other files with --tls-ca, --tls-cert and --tls-key, or another address with --server");
+            throw CommandFailure.Usage(
+                wrong.Message, "check the files given by --tls-ca, --tls-cert and --tls-key, and the address given by --server");
         }
     }
 

@@ -19,30 +19,32 @@ internal sealed class GlobalOptions
 
     public Option<string?> Server { get; } = new("--server")
     {
-        Description = "gRPC address of a node, or several of one cluster separated by commas: one that answers is enough. Else GOQUEUE_SERVER, the context, or 127.0.0.1:9000.",
+        Description = "gRPC address of a node, or a comma-separated list of nodes of one cluster. One reachable node is enough. Default: "
+            + "GOQUEUE_SERVER, the context, or 127.0.0.1:9000.",
         HelpName = "HOST:PORT,...",
         Recursive = true,
     };
 
     public Option<string?> KeyFile { get; } = new("--key-file")
     {
-        Description = "File with the API key or token to use. Else the key in GOQUEUE_API_KEY, or the file that GOQUEUE_KEY_FILE or the context names.",
+        Description = "File that contains an API key or token. Default: the key in GOQUEUE_API_KEY, or the file named by GOQUEUE_KEY_FILE "
+            + "or the context.",
         HelpName = "FILE",
         Recursive = true,
     };
 
     public Option<OutputFormat?> Output { get; } = OptionOf.Choice<OutputFormat>(
-        "--output", ["-o"], "How to print results on standard output.", ("table", OutputFormat.Table), ("json", OutputFormat.Json), ("yaml", OutputFormat.Yaml));
+        "--output", ["-o"], "Output format.", ("table", OutputFormat.Table), ("json", OutputFormat.Json), ("yaml", OutputFormat.Yaml));
 
     public Option<bool> NoColor { get; } = new("--no-color")
     {
-        Description = "No colours, also without NO_COLOR in the environment. Colours are used on a terminal only.",
+        Description = "Disable colours, as NO_COLOR does. Colours are used only on a terminal.",
         Recursive = true,
     };
 
     public Option<bool> Verbose { get; } = new("--verbose")
     {
-        Description = "Say more on standard error, with the cause of a failure.",
+        Description = "Print more detail on standard error, including the cause of a failure.",
         Recursive = true,
     };
 
@@ -83,7 +85,7 @@ internal sealed class GlobalOptions
         }
         else if (!ServerAddresses.TryParse(text, out addresses))
         {
-            throw CommandFailure.Usage($"'{text}' ({source}) is not an address", $"write {ServerAddresses.Expected}");
+            throw CommandFailure.Usage($"'{text}' ({source}) is not a valid address", $"use {ServerAddresses.Expected}");
         }
 
         // A key goes to the cluster it was kept for, and to no other address.
@@ -106,7 +108,8 @@ internal sealed class GlobalOptions
             }
             catch (ArgumentException)
             {
-                throw CommandFailure.Usage("GOQUEUE_API_KEY holds no API key and no token", "copy it again, without spaces inside");
+                throw CommandFailure.Usage(
+                    "GOQUEUE_API_KEY does not contain a valid API key or token", "copy the key again and check that it contains no spaces");
             }
         }
 
@@ -124,7 +127,9 @@ internal sealed class GlobalOptions
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw CommandFailure.Usage($"cannot take a key from {file}: {e.Message}", "name a file that holds one API key, as `goqueue key create --write FILE` makes it");
+            throw CommandFailure.Usage(
+                $"cannot read a key from {file}: {e.Message}",
+                "specify a file that contains one API key, as written by `goqueue key create --write FILE`");
         }
     }
 
@@ -146,8 +151,10 @@ internal sealed class GlobalOptions
             return name is null ? null : book.Contexts[name];
         }
 
-        string known = book.Contexts.Count == 0 ? "there is none yet" : "known: " + string.Join(", ", book.Contexts.Keys);
-        throw CommandFailure.Usage($"no context is named {name} in {file.Path} ({known})", $"create it with `goqueue context set {name} --server HOST:PORT`, or choose another");
+        string known = book.Contexts.Count == 0 ? "no contexts are defined" : "available: " + string.Join(", ", book.Contexts.Keys);
+        throw CommandFailure.Usage(
+            $"context {name} not found in {file.Path} ({known})",
+            $"create it with `goqueue context set {name} --server HOST:PORT`, or choose another");
     }
 
     private static OutputFormat ParseFormat(string text, string context) => text switch
@@ -155,7 +162,9 @@ internal sealed class GlobalOptions
         "table" => OutputFormat.Table,
         "json" => OutputFormat.Json,
         "yaml" => OutputFormat.Yaml,
-        _ => throw CommandFailure.Usage($"context {context} has the output '{text}'", $"use table, json or yaml: `goqueue context set {context} --default-output json`"),
+        _ => throw CommandFailure.Usage(
+            $"context {context} has an invalid output format '{text}'",
+            $"use table, json or yaml: `goqueue context set {context} --default-output json`"),
     };
 }
 

@@ -8,11 +8,14 @@ internal static class HelpCommand
 {
     public static void AddTo(CommandTree tree)
     {
-        Argument<string[]> words = new("command") { Description = "The command.", Arity = ArgumentArity.ZeroOrMore, DefaultValueFactory = _ => [] };
+        Argument<string[]> words = new("command")
+        {
+            Description = "Command to describe.", Arity = ArgumentArity.ZeroOrMore, DefaultValueFactory = _ => [],
+        };
         tree.Add(
             null,
-            new Command("help", "Show what a command does and takes.") { words },
-            new CommandText(string.Empty, ("goqueue help topic create", "the same as goqueue topic create --help")),
+            new Command("help", "Show help for a command.") { words },
+            new CommandText(string.Empty, ("goqueue help topic create", "equivalent to goqueue topic create --help")),
             async session => (ExitCode)await CommandLine.RunAsync([.. session.Get(words), "--help"], session.Environment, session.Interruption));
     }
 }

@@ -28,7 +28,7 @@ internal static class OptionOf
 
             return DurationText.TryParse(text, out value);
         },
-        DurationText.Expected + (forever ? ", or -1 for ever" : string.Empty));
+        DurationText.Expected + (forever ? ", or -1 for unlimited" : string.Empty));
 
     /// <summary>A byte count; absent is null. With <paramref name="unlimited"/> also -1.</summary>
     public static Option<long?> Size(string name, string description, bool unlimited = false) => Parsed<long>(
@@ -59,7 +59,7 @@ internal static class OptionOf
         description,
         "PER-SECOND",
         (string text, out double value) => double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out value) && value is > 0 and <= 1e9,
-        "a number above 0, messages a second");
+        "a positive number of messages per second");
 
     /// <summary>One of a few words; absent is null.</summary>
     public static Option<T?> Choice<T>(string name, string[] aliases, string description, params (string Word, T Value)[] choices)
@@ -100,7 +100,7 @@ internal static class OptionOf
         {
             if (!EncodingText.TryParse(result.Tokens[^1].Value, out Encoding? encoding))
             {
-                result.AddError($"'{result.Tokens[^1].Value}' is not a value for {name}: expected {EncodingText.Expected}");
+                result.AddError($"'{result.Tokens[^1].Value}' is not a valid value for {name}: expected {EncodingText.Expected}");
             }
 
             return encoding;
@@ -135,7 +135,7 @@ internal static class OptionOf
                     return value;
                 }
 
-                result.AddError($"'{text}' is not a value for {name}: expected {expected}");
+                result.AddError($"'{text}' is not a valid value for {name}: expected {expected}");
                 return null;
             },
         };

@@ -72,7 +72,9 @@ internal sealed class Session(ParseResult parse, GlobalOptions globals, CliEnvir
         catch (GoQueueException e)
         {
             CommandFailure failure = FailureTranslation.OfServer(e, Server);
-            throw await NearestNameAsync(client, e.Code) is { } near ? new CommandFailure(failure.Code, failure.Message, $"did you mean {near}? Else {failure.Next}", e) : failure;
+            throw await NearestNameAsync(client, e.Code) is { } near
+                ? new CommandFailure(failure.Code, failure.Message, $"did you mean {near}? Otherwise, {failure.Next}", e)
+                : failure;
         }
     }
 
@@ -90,7 +92,7 @@ internal sealed class Session(ParseResult parse, GlobalOptions globals, CliEnvir
     {
         if (IsGiven(first) && IsGiven(second))
         {
-            throw CommandFailure.Usage($"{first.Name} and {second.Name} do not go together", $"leave one of them out");
+            throw CommandFailure.Usage($"{first.Name} cannot be combined with {second.Name}", "remove one of them");
         }
     }
 

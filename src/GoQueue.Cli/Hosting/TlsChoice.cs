@@ -6,10 +6,17 @@ namespace GoQueue.Cli.Hosting;
 /// <summary>The options that name certificates, and what they come to: flag, then environment, then context.</summary>
 internal sealed class TlsChoice
 {
-    private readonly Option<string?> authority = File("--tls-ca", "PEM file of the authority that certifies the nodes. Else GOQUEUE_CLI_TLS_CA, the context, or what this machine trusts.");
-    private readonly Option<string?> certificate = File("--tls-cert", "Certificate of yours to show to the nodes, PEM or PFX. Else GOQUEUE_CLI_TLS_CERT, or the context.");
-    private readonly Option<string?> key = File("--tls-key", "PEM file of its private key, when that is not in the same file. Else GOQUEUE_CLI_TLS_KEY, or the context.");
-    private readonly Option<string?> password = File("--tls-password-file", "File whose first line is the password of that key. Else GOQUEUE_CLI_TLS_PASSWORD_FILE, or the context.");
+    private readonly Option<string?> authority = File(
+        "--tls-ca",
+        "PEM file of the CA that issued the node certificates. Default: GOQUEUE_CLI_TLS_CA, the context, or the system trust store.");
+    private readonly Option<string?> certificate = File(
+        "--tls-cert", "Client certificate for mTLS, in PEM or PFX format. Default: GOQUEUE_CLI_TLS_CERT or the context.");
+    private readonly Option<string?> key = File(
+        "--tls-key",
+        "PEM file of the client's private key, if it is not in the certificate file. Default: GOQUEUE_CLI_TLS_KEY or the context.");
+    private readonly Option<string?> password = File(
+        "--tls-password-file",
+        "File whose first line is the password of the private key. Default: GOQUEUE_CLI_TLS_PASSWORD_FILE or the context.");
 
     public void AddTo(RootCommand root)
     {

@@ -19,7 +19,7 @@ internal static class VersionCommand
     public static void AddTo(CommandTree tree) => tree.Add(
         null,
         new Command("version", "Print the version of goqueue."),
-        new CommandText(string.Empty, ("goqueue version -o json", "the version for a script")),
+        new CommandText(string.Empty, ("goqueue version -o json", "print the version as JSON")),
         session =>
         {
             string commit = Informational.Contains('+') ? Informational[(Informational.IndexOf('+') + 1)..] : string.Empty;

@@ -21,7 +21,8 @@ internal static class MessageCommands
 
     public static void AddTo(CommandTree tree)
     {
-        Command group = tree.AddGroup(null, new Command("message", "Single messages: find them, get them, and say what became of them. None is taken from anybody."), CommandText.None);
+        Command group = tree.AddGroup(
+            null, new Command("message", "Search, fetch and explain individual messages without consuming them."), CommandText.None);
         AddSearch(tree, group);
         AddGet(tree, group);
         ExplainCommand.AddTo(tree, group);
@@ -30,23 +31,30 @@ internal static class MessageCommands
     private static void AddSearch(CommandTree tree, Command group)
     {
         Argument<string> topic = tree.ExistingTopic();
-        Option<string?> key = OptionOf.Text("--key", "Only messages with this key.", "KEY");
-        Option<string?> header = OptionOf.Text("--header", "Only messages with this header, and with this value if one is given.", "NAME[=VALUE]");
-        Option<string?> text = OptionOf.Text("--text", "Only messages with this somewhere in their value; case counts.", "TEXT");
-        Option<string?> time = OptionOf.Text("--from-time", "Begin at this time: RFC 3339, ms since 1970, or -1h.", "TIME");
-        Option<long?> partition = OptionOf.Whole("--partition", ["-p"], "Only in this partition.", "NUMBER", 0, int.MaxValue);
-        Option<bool> oldest = OptionOf.Flag("--oldest-first", "Look from the oldest message on. Default: from the newest back.");
-        Option<long?> max = OptionOf.Whole("--max", [], "End after this many messages. Default 50.", "COUNT", 1, int.MaxValue);
-        Option<long?> valueLimit = OptionOf.Size("--value-limit", "Bytes of each value that are shown, up to 1 MiB. Default 1KiB.");
-        Option<string?> format = OptionOf.Text("--format", $"How to print a message, as of `goqueue consume`. Default '{UsualFormat}'.", "FORMAT");
+        Option<string?> key = OptionOf.Text("--key", "Match only messages with this key.", "KEY");
+        Option<string?> header = OptionOf.Text(
+            "--header", "Match only messages with this header and, if given, this value.", "NAME[=VALUE]");
+        Option<string?> text = OptionOf.Text("--text", "Match only messages whose value contains this text (case-sensitive).", "TEXT");
+        Option<string?> time = OptionOf.Text("--from-time", "Start at this time: RFC 3339, Unix milliseconds, or relative (-1h).", "TIME");
+        Option<long?> partition = OptionOf.Whole("--partition", ["-p"], "Search only this partition.", "NUMBER", 0, int.MaxValue);
+        Option<bool> oldest = OptionOf.Flag("--oldest-first", "Search from oldest to newest. Default: newest to oldest.");
+        Option<long?> max = OptionOf.Whole("--max", [], "Stop after this many matches. Default: 50.", "COUNT", 1, int.MaxValue);
+        Option<long?> valueLimit = OptionOf.Size(
+            "--value-limit", "Maximum number of bytes to show of each value, up to 1 MiB. Default: 1KiB.");
+        Option<string?> format = OptionOf.Text(
+            "--format", $"Output format of each message, as in `goqueue consume`. Default: '{UsualFormat}'.", "FORMAT");
         tree.Add(
             group,
-            new Command("search", "Search all partitions of a topic, on the server.") { topic, key, header, text, time, partition, oldest, max, valueLimit, format },
+            new Command("search", "Search all partitions of a topic on the server.")
+            {
+                topic, key, header, text, time, partition, oldest, max, valueLimit, format,
+            },
             new CommandText(
-                "Everything that is given has to hold. Messages come in order of time.",
-                ("goqueue message search orders --text 4711", "the newest messages that speak of it"),
-                ("goqueue message search orders --key customer-17 --from-time -1h --oldest-first", "what came for one customer in the last hour"),
-                ("goqueue message search orders --header trace=abc -o json", "with everything that is known of them, a line each")),
+                "A message must match all filters. Results are ordered by timestamp.",
+                ("goqueue message search orders --text 4711", "find the newest messages that contain 4711"),
+                ("goqueue message search orders --key customer-17 --from-time -1h --oldest-first",
+                    "find one customer's messages from the last hour"),
+                ("goqueue message search orders --header trace=abc -o json", "print each match with its metadata as one line of JSON")),
             session => session.WithClientAsync(client =>
             {
                 SearchMessagesRequest request = new() { Topic = session.Get(topic), OldestFirst = session.Get(oldest) };
@@ -94,27 +102,33 @@ internal static class MessageCommands
             session.Notices.Say($"goqueue: partition {unread.Partition} could not be read: {unread.Detail}");
         }
 
-        session.Notices.Say(string.Create(CultureInfo.InvariantCulture, $"{found} found; {searched} offsets searched{(page.Left > 0 ? $", {page.Left} are left: find more with --max" : string.Empty)}"));
+        session.Notices.Say(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"{found} found; {searched} offsets "
+                + $"searched{(page.Left > 0 ? $", {page.Left} remaining: increase --max to find more" : string.Empty)}"));
         return page.Unread.Count > 0 ? ExitCode.PartlyDone : ExitCode.Ok;
     }
 
     private static void AddGet(CommandTree tree, Command group)
     {
         Argument<string> topic = tree.ExistingTopic();
-        Argument<int> partition = new("partition") { Description = "Its partition." };
-        Argument<long> offset = new("offset") { Description = "Its offset." };
+        Argument<int> partition = new("partition") { Description = "Partition number." };
+        Argument<long> offset = new("offset") { Description = "Offset of the message." };
         tree.Add(
             group,
-            new Command("get", "Print the value of one message, byte for byte and nothing else.") { topic, partition, offset },
+            new Command("get", "Print the raw value of one message.") { topic, partition, offset },
             new CommandText(
-                "What became of the message says `goqueue message explain`.",
-                ("goqueue message get orders 2 41 > invoice.pdf", "as a file"),
-                ("goqueue message get orders 2 41 -o json", "with key, headers and time")),
+                "To see the delivery state of the message, use `goqueue message explain`.",
+                ("goqueue message get orders 2 41 > invoice.pdf", "save the value to a file"),
+                ("goqueue message get orders 2 41 -o json", "include the key, headers and timestamp")),
             session => session.WithClientAsync(async client =>
             {
                 (string name, int at, long place) = (session.Get(topic), session.Get(partition), session.Get(offset));
                 Message message = await client.Messages.GetAsync(name, at, place, session.Cancel)
-                    ?? throw CommandFailure.Refused($"no message can be read at offset {place} of partition {at}: it was removed, has expired, or never was one", $"goqueue message explain {name} {at} {place}");
+                    ?? throw CommandFailure.Refused(
+                        $"no readable message at offset {place} of partition {at}: it was removed, has expired or never existed",
+                        $"goqueue message explain {name} {at} {place}");
                 if (session.Format != OutputFormat.Table)
                 {
                     session.Results.Write(new CommandResult(DocumentOf(name, message), []));
@@ -155,10 +169,13 @@ internal static class MessageCommands
     {
         if (text is not null && session.Format != OutputFormat.Table)
         {
-            throw CommandFailure.Usage($"--format and -o {session.Format.ToString().ToLowerInvariant()} do not go together", "leave one of them out");
+            throw CommandFailure.Usage(
+                $"--format cannot be combined with -o {session.Format.ToString().ToLowerInvariant()}", "remove one of them");
         }
 
-        return MessageFormat.TryParse(text ?? UsualFormat, out MessageFormat format, out string error) ? format : throw CommandFailure.Usage($"wrong --format: {error}", "see `goqueue consume --help`");
+        return MessageFormat.TryParse(text ?? UsualFormat, out MessageFormat format, out string error)
+            ? format
+            : throw CommandFailure.Usage($"invalid --format: {error}", "see `goqueue consume --help`");
     }
 
     private static void Set(string? value, Action<string> set)

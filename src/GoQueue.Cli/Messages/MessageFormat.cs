@@ -13,8 +13,10 @@ namespace GoQueue.Cli.Messages;
 internal sealed class MessageFormat
 {
     /// <summary>What a format may contain, for help and for errors.</summary>
-    public const string Letters = "%t topic, %p partition, %o offset, %k key, %v value, %T timestamp in ms, %D the same in RFC 3339, %h headers as name=value,..., "
-        + "%P priority, %K and %V length of key and value in bytes (-1: none), %% a percent sign; and \\n \\t \\r \\0 \\\\ \\xHH";
+    public const string Letters =
+        "%t topic, %p partition, %o offset, %k key, %v value, %T timestamp in ms, %D timestamp in RFC 3339, %h headers as name=value,..., "
+            + "%P priority, %K and %V key and value length in bytes (-1 for null), %% a percent sign; and the escapes \\n \\t \\r \\0 \\\\ "
+            + "\\xHH";
 
     /// <summary>The value and a line end.</summary>
     public static readonly MessageFormat Default = new([new Part('v', []), new Part(Literal, [(byte)'\n'])]);
@@ -51,12 +53,13 @@ internal sealed class MessageFormat
                     found.Add(new Part(text[++i], []));
                     break;
                 case '%':
-                    error = $"{(i + 1 < text.Length ? $"'%{text[i + 1]}'" : "a single '%'")} at position {i} is not known: {Letters}";
+                    error = $"{(i + 1 < text.Length ? $"'%{text[i + 1]}'" : "a single '%'")} at position {i} is not a valid placeholder; "
+                        + $"use {Letters}";
                     return false;
                 case '\\':
                     if (!TakeEscape(text, ref i, literal))
                     {
-                        error = $"the escape at position {i} is not known: use \\n \\t \\r \\0 \\\\ or \\xHH";
+                        error = $"invalid escape sequence at position {i}: use \\n \\t \\r \\0 \\\\ or \\xHH";
                         return false;
                     }
 

@@ -9,8 +9,9 @@ namespace GoQueue.Cli.Plans;
 /// <summary><c>--dry-run</c> and <c>--plan</c>: every command has them whose act can be shown before it is done.</summary>
 internal sealed class PlanOptions
 {
-    private readonly Option<bool> dryRun = OptionOf.Flag("--dry-run", "Only show what would change, with the id of this plan.");
-    private readonly Option<string?> plan = OptionOf.Text("--plan", "Do exactly what the plan of this id has shown, or nothing when it would be something else by now.", "ID");
+    private readonly Option<bool> dryRun = OptionOf.Flag("--dry-run", "Show the planned changes and the plan ID without applying them.");
+    private readonly Option<string?> plan = OptionOf.Text(
+        "--plan", "Apply the plan with this ID. Fails if the changes would now differ from the plan.", "ID");
 
     /// <summary>Adds both to a command.</summary>
     public static PlanOptions Of(Command command)
@@ -46,14 +47,17 @@ internal sealed class PlanOptions
             return false;
         }
 
-        ResultTable table = new("WHAT", "NOW", "THEN");
+        ResultTable table = new("CHANGE", "CURRENT", "PLANNED");
         foreach (PlannedChange change in found.Changes)
         {
             table.Add(change.What, change.HasFrom ? change.From : "-", change.HasTo ? change.To : "-");
         }
 
         session.Results.Write(new CommandResult(ClusterResult.Document(found), table));
-        session.Notices.Say(found.Changes.Count == 0 ? "nothing would change" : $"nothing was changed; the same command with --plan {found.Id} does exactly this");
+        session.Notices.Say(
+            found.Changes.Count == 0
+                ? "nothing would change"
+                : $"nothing was changed; run the command with --plan {found.Id} to apply exactly this plan");
         return true;
     }
 }

@@ -16,7 +16,7 @@ internal static class CommandReference
     public static string Generate(CommandTree tree)
     {
         StringBuilder text = new();
-        text.AppendLine("## Options of every command").AppendLine();
+        text.AppendLine("## Global options").AppendLine();
         Options(text, tree.Root.Options);
         foreach (Command command in tree.Root.Subcommands)
         {
@@ -33,7 +33,7 @@ internal static class CommandReference
         int end = document.IndexOf(End, StringComparison.Ordinal);
         if (begin < 0 || end < begin)
         {
-            throw new FormatException($"the document lacks the lines '{Begin}' and '{End}'");
+            throw new FormatException($"the document does not contain the lines '{Begin}' and '{End}'");
         }
 
         return document[..(begin + Begin.Length)] + "\n\n" + Generate(tree) + "\n" + document[end..];
@@ -93,7 +93,7 @@ internal static class CommandReference
             return;
         }
 
-        text.AppendLine().AppendLine("| Argument | Meaning |").AppendLine("| --- | --- |");
+        text.AppendLine().AppendLine("| Argument | Description |").AppendLine("| --- | --- |");
         foreach (Argument argument in shown)
         {
             text.AppendLine(CultureInfo.InvariantCulture, $"| `{argument.Name.ToUpperInvariant()}` | {Cell(argument.Description)} |");
@@ -108,7 +108,7 @@ internal static class CommandReference
             return;
         }
 
-        text.AppendLine().AppendLine("| Option | Meaning |").AppendLine("| --- | --- |");
+        text.AppendLine().AppendLine("| Option | Description |").AppendLine("| --- | --- |");
         foreach (Option option in shown)
         {
             string names = string.Join(", ", option.Aliases.Prepend(option.Name).Distinct(StringComparer.Ordinal).OrderBy(name => name.Length));

@@ -9,10 +9,13 @@ namespace GoQueue.Cli.Schedules;
 /// <summary>The options that say when a schedule publishes.</summary>
 internal sealed class RuleOptions
 {
-    private readonly Option<TimeSpan?> every = OptionOf.Duration("--every", "Time from one message to the next, a second at least.");
-    private readonly Option<string?> cron = OptionOf.Text("--cron", "Minute, hour, day of month, month, day of week; with six fields seconds come first.", "EXPRESSION");
-    private readonly Option<string?> timeZone = OptionOf.Text("--time-zone", "With --cron: the zone it is read in, an IANA name. Default UTC.", "ZONE");
-    private readonly Option<string?> startAt = OptionOf.Text("--start-at", "No message before this time; with --every the first one comes then.", "TIME");
+    private readonly Option<TimeSpan?> every = OptionOf.Duration("--every", "Interval between messages, at least one second.");
+    private readonly Option<string?> cron = OptionOf.Text(
+        "--cron", "Cron expression: minute, hour, day of month, month, day of week. With six fields, the first is seconds.", "EXPRESSION");
+    private readonly Option<string?> timeZone = OptionOf.Text(
+        "--time-zone", "With --cron: IANA time zone of the expression. Default: UTC.", "ZONE");
+    private readonly Option<string?> startAt = OptionOf.Text(
+        "--start-at", "Publish nothing before this time. With --every, this is the time of the first message.", "TIME");
 
     public void AddTo(Command command)
     {
@@ -31,7 +34,8 @@ internal sealed class RuleOptions
         session.Exclusive(every, timeZone);
         if (!IsGiven(session))
         {
-            throw CommandFailure.Usage("it is not said when to publish", "give --every 10m, or --cron '0 9 * * MON-FRI' with --time-zone");
+            throw CommandFailure.Usage(
+                "no interval or cron expression specified", "add --every 10m, or --cron '0 9 * * MON-FRI' with --time-zone");
         }
 
         ScheduleRule rule = session.Get(every) is { } interval ? ScheduleRule.OfInterval(interval) : ScheduleRule.OfCron(session.Get(cron)!, session.Get(timeZone) ?? "UTC");

@@ -20,8 +20,10 @@ internal static class ScheduleCommands
     {
         Command group = tree.AddGroup(
             null,
-            new Command("schedule", "Messages that are published again and again."),
-            new CommandText("A schedule belongs to a topic and publishes its message there at every time of its rule, once each, whatever broker fails."));
+            new Command("schedule", "Manage recurring schedules (cron or fixed interval)."),
+            new CommandText(
+                "A schedule belongs to a topic. Each scheduled occurrence publishes exactly one message to that topic, even if a broker "
+                + "fails."));
         AddCreate(tree, group);
         AddList(tree, group);
         AddNext(tree, group);
@@ -33,20 +35,31 @@ internal static class ScheduleCommands
         Argument<string> topic = tree.ExistingTopic();
         Argument<string> name = Name();
         RuleOptions rule = new();
-        Option<string?> message = new("--message", "-m") { Description = "Text to publish each time.", HelpName = "TEXT", Required = true };
-        Option<string?> key = OptionOf.Text("--key", "Key of the message.", "KEY");
-        Option<string[]> headers = OptionOf.Texts("--header", ["-H"], "A header of the message.", "NAME=VALUE");
-        Option<PriorityLane?> priority = OptionOf.Choice("--priority", [], "Priority lane. Default normal.", PriorityText.All);
-        Option<long?> partition = OptionOf.Whole("--partition", ["-p"], "Publish to this partition instead of choosing by key or name.", "NUMBER", 0, int.MaxValue);
-        Command command = new("create", "Publish a message again and again.") { topic, name, message, key, headers, priority, partition };
+        Option<string?> message = new("--message", "-m")
+        {
+            Description = "Message value to publish at each occurrence.", HelpName = "TEXT", Required = true,
+        };
+        Option<string?> key = OptionOf.Text("--key", "Message key.", "KEY");
+        Option<string[]> headers = OptionOf.Texts("--header", ["-H"], "Message header.", "NAME=VALUE");
+        Option<PriorityLane?> priority = OptionOf.Choice("--priority", [], "Message priority. Default: normal.", PriorityText.All);
+        Option<long?> partition = OptionOf.Whole(
+            "--partition",
+            ["-p"],
+            "Publish to this partition instead of selecting one by key or schedule name.",
+            "NUMBER",
+            0,
+            int.MaxValue);
+        Command command = new("create", "Create a recurring schedule.") { topic, name, message, key, headers, priority, partition };
         rule.AddTo(command);
         tree.Add(
             group,
             command,
             new CommandText(
-                "The same command again changes nothing. A time that the clocks leave out in spring comes when they are put ahead; one that there is twice in autumn comes once.",
-                ("goqueue schedule create reports daily --cron '0 9 * * MON-FRI' --time-zone Europe/Berlin -m 'make the report'", "every weekday at nine in Berlin"),
-                ("goqueue schedule create reports pulse --every 10m -m ping", "every ten minutes")),
+                "The command is idempotent for identical arguments. If daylight saving time skips a scheduled time, the message is "
+                + "published when the clocks go forward. If a scheduled time occurs twice, the message is published once.",
+                ("goqueue schedule create reports daily --cron '0 9 * * MON-FRI' --time-zone Europe/Berlin -m 'make the report'",
+                    "publish every weekday at 09:00 Berlin time"),
+                ("goqueue schedule create reports pulse --every 10m -m ping", "publish every ten minutes")),
             session => session.WithClientAsync(async client =>
             {
                 ProducerMessage content = ProducerMessage.OfText(session.Get(key), session.Get(message)) with
@@ -57,18 +70,21 @@ internal static class ScheduleCommands
                 };
                 ScheduleDescription made = await client.Schedules.CreateAsync(session.Get(topic), session.Get(name), rule.Read(session), content, session.Cancel);
                 Write(session, [made], Document(made));
-                session.Notices.Say($"schedule {made.Name} publishes to {made.Topic}, next at {Text(made.NextRun)}");
+                session.Notices.Say($"schedule {made.Name} publishes to {made.Topic}; next run at {Text(made.NextRun)}");
                 return ExitCode.Ok;
             }));
     }
 
     private static void AddList(CommandTree tree, Command group)
     {
-        Argument<string?> topic = new("topic") { Description = "Name of the topic; without it, the schedules of all topics.", Arity = ArgumentArity.ZeroOrOne };
+        Argument<string?> topic = new("topic") { Description = "Topic name. Default: all topics.", Arity = ArgumentArity.ZeroOrOne };
         tree.Add(
             group,
-            new Command("list", "Show schedules and when each publishes next.") { topic },
-            new CommandText(string.Empty, ("goqueue schedule list", "of all topics"), ("goqueue schedule list reports", "of one topic")),
+            new Command("list", "List schedules with their next run times.") { topic },
+            new CommandText(
+                string.Empty,
+                ("goqueue schedule list", "list the schedules of all topics"),
+                ("goqueue schedule list reports", "list the schedules of one topic")),
             session => session.WithClientAsync(async client =>
             {
                 List<ScheduleDescription> found = [];
@@ -84,19 +100,25 @@ internal static class ScheduleCommands
 
     private static void AddNext(CommandTree tree, Command group)
     {
-        Argument<string?> topic = new("topic") { Description = "Name of the topic. Without it, give a rule to try.", Arity = ArgumentArity.ZeroOrOne };
-        Argument<string?> name = new("name") { Description = "Name of the schedule.", Arity = ArgumentArity.ZeroOrOne };
+        Argument<string?> topic = new("topic")
+        {
+            Description = "Topic name. Omit it to preview --every or --cron.", Arity = ArgumentArity.ZeroOrOne,
+        };
+        Argument<string?> name = new("name") { Description = "Schedule name.", Arity = ArgumentArity.ZeroOrOne };
         RuleOptions rule = new();
-        Option<long?> count = OptionOf.Whole("--count", ["-n"], "Show so many. Default 10.", "COUNT", 1, 1000);
-        Command command = new("next", "Show the next times of a schedule, or of a rule that there is no schedule for yet.") { topic, name, count };
+        Option<long?> count = OptionOf.Whole("--count", ["-n"], "Number of run times to show. Default: 10.", "COUNT", 1, 1000);
+        Command command = new("next", "Show the next run times of a schedule, or preview an interval or cron expression.")
+        {
+            topic, name, count,
+        };
         rule.AddTo(command);
         tree.Add(
             group,
             command,
             new CommandText(
                 string.Empty,
-                ("goqueue schedule next reports daily", "when the schedule publishes"),
-                ("goqueue schedule next --cron '0 9 * * MON-FRI' --time-zone Europe/Berlin", "when one with this rule would")),
+                ("goqueue schedule next reports daily", "show the next runs of an existing schedule"),
+                ("goqueue schedule next --cron '0 9 * * MON-FRI' --time-zone Europe/Berlin", "preview a cron expression")),
             session => session.WithClientAsync(async client =>
             {
                 int most = (int)(session.Get(count) ?? 10);
@@ -105,7 +127,9 @@ internal static class ScheduleCommands
                 {
                     ({ } of, { } one, false) => await client.Schedules.NextAsync(of, one, most, session.Cancel),
                     (null, null, true) => await client.Schedules.PreviewAsync(rule.Read(session), most, session.Cancel),
-                    _ => throw CommandFailure.Usage("name a topic and its schedule, or give a rule with --every or --cron", "for example goqueue schedule next reports daily"),
+                    _ => throw CommandFailure.Usage(
+                        "specify either a topic and a schedule name, or --every or --cron",
+                        "for example goqueue schedule next reports daily"),
                 };
                 ResultTable table = new("TIME");
                 foreach (DateTimeOffset run in runs)
@@ -122,12 +146,14 @@ internal static class ScheduleCommands
     {
         Argument<string> topic = tree.ExistingTopic();
         Argument<string> name = Name();
-        Command command = new("cancel", "End a schedule: it publishes nothing any more.") { topic, name };
+        Command command = new("cancel", "Delete a schedule.") { topic, name };
         PlanOptions plans = PlanOptions.Of(command);
         tree.Add(
             group,
             command,
-            new CommandText(string.Empty, ("goqueue schedule cancel reports daily", "messages that it has published stay")),
+            new CommandText(
+                string.Empty,
+                ("goqueue schedule cancel reports daily", "stop the schedule; messages that it has already published are kept")),
             session => session.WithClientAsync(async client =>
             {
                 V1.SchedulesDeleteRequest request = plans.Ask(session, new V1.SchedulesDeleteRequest { Topic = session.Get(topic), Name = session.Get(name) });
@@ -147,11 +173,11 @@ internal static class ScheduleCommands
             }));
     }
 
-    private static Argument<string> Name() => new("name") { Description = "Name of the schedule, its own in the topic." };
+    private static Argument<string> Name() => new("name") { Description = "Schedule name, unique within the topic." };
 
     private static void Write(Session session, IEnumerable<ScheduleDescription> schedules, JsonNode document)
     {
-        ResultTable table = new ResultTable("TOPIC", "NAME", "RULE", "NEXT", "PARTITION", "PRODUCER").AlignRight("PARTITION");
+        ResultTable table = new ResultTable("TOPIC", "NAME", "SCHEDULE", "NEXT-RUN", "PARTITION", "PRODUCER").AlignRight("PARTITION");
         foreach (ScheduleDescription schedule in schedules)
         {
             table.Add(schedule.Topic, schedule.Name, Rule(schedule.Rule), Text(schedule.NextRun), schedule.Partition.ToString(CultureInfo.InvariantCulture), schedule.Producer ?? "-");

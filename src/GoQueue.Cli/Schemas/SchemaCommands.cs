@@ -20,8 +20,10 @@ internal static class SchemaCommands
     {
         Command group = tree.AddGroup(
             null,
-            new Command("schema", "The formats of messages, and which changes of them are accepted."),
-            new CommandText("A subject, such as orders-value, has versions; each is a schema with an id, which messages carry. Every node is also a registry for other clients, at http://HOST:8080/schemas."));
+            new Command("schema", "Manage the schema registry: subjects, versions and compatibility."),
+            new CommandText(
+                "A subject, such as orders-value, has a list of versions. Each version is a schema with an ID, which messages carry. Every "
+                + "node also serves the Schema Registry REST API at http://HOST:8080/schemas."));
         AddRegister(tree, group);
         AddCheck(tree, group);
         AddList(tree, group);
@@ -35,11 +37,13 @@ internal static class SchemaCommands
         SchemaInput input = new();
         tree.Add(
             group,
-            input.AddTo(new Command("register", "Make a schema the next version of a subject.")),
+            input.AddTo(new Command("register", "Register a schema as the next version of a subject.")),
             new CommandText(
-                "The same schema again changes nothing. One that would break readers or writers is refused, with the reason.",
-                ("goqueue schema register orders-value order.avsc", "the language goes by the end of the name: .avsc, .json or .proto"),
-                ("goqueue schema register price price.json --reference money.json=money@1", "with another schema that its $ref names")),
+                "Registering an identical schema again has no effect. An incompatible schema is rejected with the reason.",
+                ("goqueue schema register orders-value order.avsc",
+                    "infer the schema type from the file extension: .avsc, .json or .proto"),
+                ("goqueue schema register price price.json --reference money.json=money@1",
+                    "register a schema whose $ref points to another schema")),
             session => session.WithClientAsync(async client =>
             {
                 SchemaDescription made = await client.Schemas.RegisterAsync(input.Subject(session), input.Type(session), await input.ReadAsync(session), input.References(session), session.Cancel);
@@ -53,8 +57,10 @@ internal static class SchemaCommands
         SchemaInput input = new();
         tree.Add(
             group,
-            input.AddTo(new Command("check", "See whether a subject would take a schema, and why not.")),
-            new CommandText("Ends with exit code 1 when it would not, for use in a build.", ("goqueue schema check orders-value order.avsc", "changes nothing")),
+            input.AddTo(new Command("check", "Check whether a schema is compatible with a subject.")),
+            new CommandText(
+                "The exit code is 1 if the schema is incompatible, so you can use this command in a build.",
+                ("goqueue schema check orders-value order.avsc", "check compatibility without registering the schema")),
             session => session.WithClientAsync(async client =>
             {
                 IReadOnlyList<string> problems = await client.Schemas.CheckAsync(input.Subject(session), input.Type(session), await input.ReadAsync(session), input.References(session), session.Cancel);
@@ -72,11 +78,17 @@ internal static class SchemaCommands
 
     private static void AddList(CommandTree tree, Command group)
     {
-        Argument<string?> prefix = new("prefix") { Description = "Only subjects whose names begin so.", Arity = ArgumentArity.ZeroOrOne };
+        Argument<string?> prefix = new("prefix")
+        {
+            Description = "Show only subjects with this name prefix.", Arity = ArgumentArity.ZeroOrOne,
+        };
         tree.Add(
             group,
-            new Command("list", "Show subjects with their versions.") { prefix },
-            new CommandText(string.Empty, ("goqueue schema list", "all of them"), ("goqueue schema list orders", "those of one topic")),
+            new Command("list", "List subjects and their versions.") { prefix },
+            new CommandText(
+                string.Empty,
+                ("goqueue schema list", "list all subjects"),
+                ("goqueue schema list orders", "list the subjects of one topic")),
             session => session.WithClientAsync(async client =>
             {
                 IReadOnlyList<SchemaSubjectDescription> subjects = await client.Schemas.ListAsync(session.Find(prefix) ?? string.Empty, session.Cancel);
@@ -101,12 +113,16 @@ internal static class SchemaCommands
 
     private static void AddGet(CommandTree tree, Command group)
     {
-        Argument<string> what = new("schema") { Description = "A subject, or the id that a message carries." };
-        Option<long?> version = VersionOption("Version of the subject. Default the latest.");
+        Argument<string> what = new("schema") { Description = "Subject name or schema ID." };
+        Option<long?> version = VersionOption("Version of the subject. Default: the latest.");
         tree.Add(
             group,
             new Command("get", "Print a schema.") { what, version },
-            new CommandText(string.Empty, ("goqueue schema get orders-value", "the latest version"), ("goqueue schema get 17", "the schema of a message with this id"), ("goqueue schema get orders-value --version 1 > order.avsc", "as a file")),
+            new CommandText(
+                string.Empty,
+                ("goqueue schema get orders-value", "print the latest version"),
+                ("goqueue schema get 17", "print the schema with ID 17"),
+                ("goqueue schema get orders-value --version 1 > order.avsc", "save version 1 to a file")),
             session => session.WithClientAsync(async client =>
             {
                 string name = session.Get(what);
@@ -129,14 +145,21 @@ internal static class SchemaCommands
     private static void AddDelete(CommandTree tree, Command group)
     {
         Argument<string> subject = SchemaInput.SubjectArgument();
-        Option<long?> version = VersionOption("Only this version. Default all.");
-        Option<bool> permanent = OptionOf.Flag("--permanent", "Of what is deleted already: remove it for good. Messages of it cannot be decoded any more.");
-        Command command = new("delete", "Take a subject or a version away from producers; consumers still find its schemas by id.") { subject, version, permanent };
+        Option<long?> version = VersionOption("Delete only this version. Default: all versions.");
+        Option<bool> permanent = OptionOf.Flag(
+            "--permanent", "Permanently remove versions that are already soft-deleted. Their messages can no longer be decoded.");
+        Command command = new("delete", "Soft-delete a subject or version. Consumers can still look up its schemas by ID.")
+        {
+            subject, version, permanent,
+        };
         PlanOptions plans = PlanOptions.Of(command);
         tree.Add(
             group,
             command,
-            new CommandText("What another schema references stays.", ("goqueue schema delete orders-value --version 1", "one version"), ("goqueue schema delete orders-value --permanent", "all of it, for good, after it was deleted")),
+            new CommandText(
+                "A version that another schema references cannot be deleted.",
+                ("goqueue schema delete orders-value --version 1", "soft-delete one version"),
+                ("goqueue schema delete orders-value --permanent", "permanently remove a subject that was soft-deleted")),
             session => session.WithClientAsync(async client =>
             {
                 SchemasDeleteRequest request = new() { Subject = session.Get(subject), Version = (int)(session.Get(version) ?? 0), Permanently = session.Get(permanent) };
@@ -153,16 +176,20 @@ internal static class SchemaCommands
     private static void AddCompatibility(CommandTree tree, Command group)
     {
         Argument<string> level = new("level") { Description = $"{SchemaNames.AllLevels}, or default." };
-        Argument<string?> subject = new("subject") { Description = "Without it, of all subjects that have no level of their own.", Arity = ArgumentArity.ZeroOrOne };
-        Command command = new("compatibility", "Set which changes a subject accepts.") { level, subject };
+        Argument<string?> subject = new("subject")
+        {
+            Description = "Subject name. Omit it to set the default for subjects without their own level.", Arity = ArgumentArity.ZeroOrOne,
+        };
+        Command command = new("compatibility", "Set the compatibility level of a subject, or the default level.") { level, subject };
         PlanOptions plans = PlanOptions.Of(command);
         tree.Add(
             group,
             command,
             new CommandText(
-                "BACKWARD: a new version reads old messages, so consumers are updated first. FORWARD: old versions read new messages, so producers are. FULL: both. With _TRANSITIVE it is compared with all versions, not only the latest.",
-                ("goqueue schema compatibility FULL orders-value", "of one subject"),
-                ("goqueue schema compatibility BACKWARD_TRANSITIVE", "of all others")),
+                "BACKWARD: the new version can read old messages, so upgrade consumers first. FORWARD: old versions can read new messages, "
+                + "so upgrade producers first. FULL: both. The _TRANSITIVE levels check against all versions, not only the latest.",
+                ("goqueue schema compatibility FULL orders-value", "set the level of one subject"),
+                ("goqueue schema compatibility BACKWARD_TRANSITIVE", "set the default level")),
             session => session.WithClientAsync(async client =>
             {
                 string asked = session.Get(level);
@@ -170,13 +197,13 @@ internal static class SchemaCommands
                 CompatibilityLevel? parsed = SchemaNames.ParseLevel(asked);
                 if (!isDefault && parsed is null)
                 {
-                    throw CommandFailure.Usage($"'{asked}' is not a level of compatibility", $"use {SchemaNames.AllLevels}, or default");
+                    throw CommandFailure.Usage($"'{asked}' is not a valid compatibility level", $"use {SchemaNames.AllLevels}, or default");
                 }
 
                 SchemasSetCompatibilityRequest request = new() { Subject = session.Find(subject) ?? string.Empty, Compatibility = (SchemaCompatibility)(parsed ?? 0) };
                 if (!PlanOptions.Show(session, await client.Schemas.SetCompatibilityAsync(plans.Ask(session, request), session.Cancel)))
                 {
-                    session.Notices.Say("set");
+                    session.Notices.Say("compatibility level set");
                 }
 
                 return ExitCode.Ok;

@@ -58,7 +58,7 @@ internal sealed class SchemaDecoder(Session session, GoQueueClient client)
         {
             if (told.Add(id))
             {
-                session.Notices.Say($"goqueue: a message does not fit schema {id} and is shown as it is: {why.Path}: {why.Reason}");
+                session.Notices.Say($"goqueue: a message does not match schema {id} and is printed undecoded: {why.Path}: {why.Reason}");
             }
 
             return value;
@@ -99,7 +99,7 @@ internal sealed class SchemaDecoder(Session session, GoQueueClient client)
             }
             else
             {
-                session.Notices.Say($"goqueue: schema {id} cannot be used, its messages are shown as they are: {broken.Detail}");
+                session.Notices.Say($"goqueue: schema {id} cannot be used, so its messages are printed undecoded: {broken.Detail}");
             }
         }
         catch (GoQueueException unknown) when (unknown.Code == ErrorCode.UnknownSchema)

@@ -12,11 +12,18 @@ namespace GoQueue.Cli.Schemas;
 internal sealed class SchemaInput
 {
     private readonly Argument<string> subject = SubjectArgument();
-    private readonly Argument<string> file = new("file") { Description = "File with the schema; - is standard input." };
-    private readonly Option<SchemaType?> type = OptionOf.Choice<SchemaType>("--type", [], "Its language. Default: by the end of the file's name, .avsc, .json or .proto.", ("avro", SchemaType.Avro), ("json", SchemaType.Json), ("protobuf", SchemaType.Protobuf));
-    private readonly Option<string[]> references = OptionOf.Texts("--reference", [], "A schema that this one builds on, by the name that its text has for it.", "NAME=SUBJECT@VERSION");
+    private readonly Argument<string> file = new("file") { Description = "Schema file; - for standard input." };
+    private readonly Option<SchemaType?> type = OptionOf.Choice<SchemaType>(
+        "--type",
+        [],
+        "Schema type. Default: inferred from the file extension (.avsc, .json or .proto).",
+        ("avro", SchemaType.Avro),
+        ("json", SchemaType.Json),
+        ("protobuf", SchemaType.Protobuf));
+    private readonly Option<string[]> references = OptionOf.Texts(
+        "--reference", [], "Schema reference. NAME is the name by which this schema refers to the other one.", "NAME=SUBJECT@VERSION");
 
-    public static Argument<string> SubjectArgument() => new("subject") { Description = "What has the format, such as orders-value." };
+    public static Argument<string> SubjectArgument() => new("subject") { Description = "Subject name, such as orders-value." };
 
     public Command AddTo(Command command)
     {
@@ -35,7 +42,7 @@ internal sealed class SchemaInput
         ".avsc" or ".avro" => SchemaType.Avro,
         ".json" => SchemaType.Json,
         ".proto" => SchemaType.Protobuf,
-        _ => throw CommandFailure.Usage("it is not said which language the schema is in", "give --type avro, json or protobuf"),
+        _ => throw CommandFailure.Usage("cannot infer the schema type from the file name", "add --type avro, json or protobuf"),
     };
 
     /// <summary>The text, however the file was saved.</summary>

@@ -12,8 +12,12 @@ internal static class ConfigCommands
 {
     public static void AddTo(CommandTree tree)
     {
-        Command group = tree.AddGroup(null, new Command("config", "Look at settings and change them while nodes run."), new CommandText(
-            "What wins, weakest first: default, file, environment, flag, cluster (set here for all nodes), node (set here with --node)."));
+        Command group = tree.AddGroup(
+            null,
+            new Command("config", "View and change settings at runtime."),
+            new CommandText(
+                "Precedence, from lowest to highest: default, file, environment, flag, cluster (set here for all nodes), node (set here "
+                + "with --node)."));
         AddDescribe(tree, group);
         AddGet(tree, group);
         AddSet(tree, group);
@@ -26,17 +30,21 @@ internal static class ConfigCommands
 
     private static void AddDescribe(CommandTree tree, Command group)
     {
-        Argument<string[]> keys = new("key") { Description = "Only these settings. Default all.", Arity = ArgumentArity.ZeroOrMore };
-        Option<string?> node = Node("Only this node. Default all of them.");
-        Option<string?> topic = Topic("The settings of this topic.");
-        Option<bool> changed = OptionOf.Flag("--changed", "Only settings that somebody has given.");
+        Argument<string[]> keys = new("key") { Description = "Settings to show. Default: all.", Arity = ArgumentArity.ZeroOrMore };
+        Option<string?> node = Node("Show only this node. Default: all nodes.");
+        Option<string?> topic = Topic("Show the settings of this topic.");
+        Option<bool> changed = OptionOf.Flag("--changed", "Show only settings that were set explicitly.");
         tree.Add(
             group,
-            new Command("describe", "Show settings with where each value comes from, and where nodes differ.") { keys, node, topic, changed },
+            new Command("describe", "Show settings, the source of each value, and differences between nodes.")
+            {
+                keys, node, topic, changed,
+            },
             new CommandText(
-                "Every node is asked for its own; those that do not answer are named, and the exit code is then 4. A single key shows all that was given for it, and who wins.",
-                ("goqueue config describe --changed", "what is not as it came, on which nodes"),
-                ("goqueue config describe log-level", "who says so, and who is overruled")),
+                "The command queries every node. If a node does not respond, the command reports it and exits with code 4. For a single "
+                + "key, it shows the value from every source and marks the effective one.",
+                ("goqueue config describe --changed", "show explicitly configured settings and the nodes that have them"),
+                ("goqueue config describe log-level", "show the effective and overridden values of one setting")),
             session =>
             {
                 session.Exclusive(node, topic);
@@ -59,13 +67,13 @@ internal static class ConfigCommands
 
     private static void AddGet(CommandTree tree, Command group)
     {
-        Argument<string> key = new("key") { Description = "The setting." };
-        Option<string?> node = Node("On this node. Default: the one that answers.");
-        Option<string?> topic = Topic("Of this topic.");
+        Argument<string> key = new("key") { Description = "Setting name." };
+        Option<string?> node = Node("Get the value on this node. Default: the node that receives the request.");
+        Option<string?> topic = Topic("Get a setting of this topic.");
         tree.Add(
             group,
-            new Command("get", "Print the value that is in force, and nothing else.") { key, node, topic },
-            new CommandText(string.Empty, ("goqueue config get http.max-connections --node n2", "for a script")),
+            new Command("get", "Print only the effective value of a setting.") { key, node, topic },
+            new CommandText(string.Empty, ("goqueue config get http.max-connections --node n2", "read a setting in a script")),
             session =>
             {
                 session.Exclusive(node, topic);
@@ -82,19 +90,23 @@ internal static class ConfigCommands
 
     private static void AddSet(CommandTree tree, Command group)
     {
-        Argument<string[]> pairs = new("key=value") { Description = "What to set; all of it or nothing.", Arity = ArgumentArity.OneOrMore };
-        Option<string?> node = Node("For this node only. Default for all.");
-        Option<string?> topic = Topic("For this topic.");
+        Argument<string[]> pairs = new("key=value")
+        {
+            Description = "Settings to change. They are applied atomically.", Arity = ArgumentArity.OneOrMore,
+        };
+        Option<string?> node = Node("Change the settings on this node only. Default: all nodes.");
+        Option<string?> topic = Topic("Change the settings of this topic.");
         Command command = new("set", "Change settings without a restart.") { pairs, node, topic };
         PlanOptions plans = PlanOptions.Of(command);
         tree.Add(
             group,
             command,
             new CommandText(
-                "Kept by the cluster: in force on every node within moments, and after its next start. Settings that take a restart are refused.",
-                ("goqueue config set log-level=debug --node n2", "look closer at one node"),
-                ("goqueue config set http.max-connections=20000 http.idle-timeout=2m", "for all nodes"),
-                ("goqueue config set retentionMs=3d --topic orders", "the same as topic alter")),
+                "The cluster stores the values. They take effect on every node shortly afterwards and persist across restarts. Settings "
+                + "that require a restart are rejected.",
+                ("goqueue config set log-level=debug --node n2", "enable debug logging on one node"),
+                ("goqueue config set http.max-connections=20000 http.idle-timeout=2m", "change two settings on all nodes"),
+                ("goqueue config set retentionMs=3d --topic orders", "change a topic setting, as topic alter does")),
             session =>
             {
                 session.Exclusive(node, topic);
@@ -115,18 +127,24 @@ internal static class ConfigCommands
 
     private static void AddUnset(CommandTree tree, Command group)
     {
-        Argument<string[]> keys = new("key") { Description = "What to unset; all of it or nothing.", Arity = ArgumentArity.OneOrMore };
-        Option<string?> node = Node("What was set for this node. Default what was set for all.");
-        Option<string?> topic = Topic("Of this topic, which gets the defaults.");
-        Command command = new("unset", "Take back what was set, so that the next weaker value is in force.") { keys, node, topic };
+        Argument<string[]> keys = new("key")
+        {
+            Description = "Settings to unset. They are removed atomically.", Arity = ArgumentArity.OneOrMore,
+        };
+        Option<string?> node = Node("Remove the override for this node. Default: the cluster-wide override.");
+        Option<string?> topic = Topic("Reset settings of this topic to their defaults.");
+        Command command = new("unset", "Remove an override, so that the source with the next lower precedence applies.")
+        {
+            keys, node, topic,
+        };
         PlanOptions plans = PlanOptions.Of(command);
         tree.Add(
             group,
             command,
             new CommandText(
                 string.Empty,
-                ("goqueue config unset log-level --node n2", "as all others again"),
-                ("goqueue config unset retentionMs --topic orders", "what new topics have now")),
+                ("goqueue config unset log-level --node n2", "remove the override of one node"),
+                ("goqueue config unset retentionMs --topic orders", "reset a topic setting to the current default")),
             session =>
             {
                 session.Exclusive(node, topic);
@@ -167,10 +185,15 @@ internal static class ConfigCommands
         {
             bool isSeen = node is null || node == answer.Node;
             string who = SettingResult.Word(setting.Source);
-            session.Notices.Say(isSeen ? $"{setting.Key} is {setting.Value} on node {answer.Node} now ({who})" : $"{setting.Key} is changed for node {node}; see `goqueue config describe {setting.Key}`");
+            session.Notices.Say(
+                isSeen
+                    ? $"{setting.Key} is now {setting.Value} on node {answer.Node} ({who})"
+                    : $"{setting.Key} changed for node {node}; see `goqueue config describe {setting.Key}`");
             if (isSeen && request.Set.FirstOrDefault(each => each.Key == setting.Key) is not null && node is null && setting.Source == SettingSource.Node)
             {
-                session.Notices.Say($"  node {answer.Node} has a value of its own, which wins; take it back with `goqueue config unset {setting.Key} --node {answer.Node}`");
+                session.Notices.Say(
+                    $"  node {answer.Node} has its own override, which takes precedence; remove it with `goqueue config unset "
+                    + $"{setting.Key} --node {answer.Node}`");
             }
         }
 
@@ -182,6 +205,7 @@ internal static class ConfigCommands
         int equals = pair.IndexOf('=');
         return equals > 0
             ? new SettingValue { Key = pair[..equals].Trim(), Value = pair[(equals + 1)..].Trim() }
-            : throw CommandFailure.Usage($"'{pair}' is not KEY=VALUE", "write for example log-level=debug; `goqueue config describe` lists the keys");
+            : throw CommandFailure.Usage(
+                $"'{pair}' is not KEY=VALUE", "for example, use log-level=debug; `goqueue config describe` lists the keys");
     }
 }

@@ -12,7 +12,7 @@ internal static class NodeAnswers
     {
         foreach (NodeAnswer<T> silent in answers.Where(static answer => answer.Answer is null))
         {
-            session.Notices.Say($"node {silent.Node} does not answer: {silent.Failure?.Detail}");
+            session.Notices.Say($"node {silent.Node} did not respond: {silent.Failure?.Detail}");
         }
 
         return answers.Any(static answer => answer.Answer is null);

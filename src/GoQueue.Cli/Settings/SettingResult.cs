@@ -29,7 +29,7 @@ internal static class SettingResult
 
     public static CommandResult Value(string value) => new(JsonValue.Create(value), ResultTable.Line(value));
 
-    public static string Word(SettingSource source) => source == SettingSource.Unspecified ? "nobody" : source.ToString().ToLowerInvariant();
+    public static string Word(SettingSource source) => source == SettingSource.Unspecified ? "unset" : source.ToString().ToLowerInvariant();
 
     private static ListSettingsResponse Only(ListSettingsResponse node, HashSet<string> keys)
     {
@@ -40,7 +40,7 @@ internal static class SettingResult
 
     private static ResultTable Table(ListSettingsResponse[] nodes)
     {
-        ResultTable table = new("KEY", "VALUE", "FROM", "CHANGE", "NODES");
+        ResultTable table = new("KEY", "VALUE", "SOURCE", "UPDATE", "NODES");
         foreach (IGrouping<string, (string Node, Setting Setting)> same in nodes.SelectMany(static node => node.Settings.Select(setting => (node.Node, setting))).GroupBy(static each => each.setting.Key, StringComparer.Ordinal))
         {
             var values = same.GroupBy(static each => (each.Setting.Value, each.Setting.Source, each.Setting.HasProblem)).ToList();
@@ -50,8 +50,8 @@ internal static class SettingResult
                 table.Add(
                     setting.Key,
                     setting.Value,
-                    Word(setting.Source) + (setting.HasProblem ? ", see the key alone" : string.Empty),
-                    setting.ChangesWhileRunning ? "now" : "restart",
+                    Word(setting.Source) + (setting.HasProblem ? " (not applied; describe this key for details)" : string.Empty),
+                    setting.ChangesWhileRunning ? "dynamic" : "restart",
                     values.Count == 1 && value.Count() == nodes.Length ? "all" : string.Join(',', value.Select(static each => each.Node)));
             }
         }
@@ -63,15 +63,15 @@ internal static class SettingResult
     {
         if (nodes.SelectMany(static node => node.Settings).FirstOrDefault() is not { } any)
         {
-            return [new ResultTable("NODE", "FROM", "VALUE", "WHERE", string.Empty)];
+            return [new ResultTable("NODE", "SOURCE", "VALUE", "LOCATION", string.Empty)];
         }
 
-        ResultTable facts = new ResultTable("FACT", "VALUE")
+        ResultTable facts = new ResultTable("PROPERTY", "VALUE")
             .Add("key", any.Key)
-            .Add("what it does", any.Summary)
+            .Add("description", any.Summary)
             .Add("allowed", any.Allowed)
-            .Add("a change", any.ChangesWhileRunning ? any.OfCluster ? "while nodes run, for the whole cluster" : "while nodes run" : "takes a restart");
-        ResultTable given = new("NODE", "FROM", "VALUE", "WHERE", string.Empty);
+            .Add("update", any.ChangesWhileRunning ? any.OfCluster ? "dynamic, cluster-wide" : "dynamic" : "requires a restart");
+        ResultTable given = new("NODE", "SOURCE", "VALUE", "LOCATION", string.Empty);
         foreach (ListSettingsResponse node in nodes)
         {
             foreach (Setting setting in node.Settings)
@@ -79,12 +79,17 @@ internal static class SettingResult
                 for (int i = setting.Given.Count - 1; i >= 0; i--)
                 {
                     GivenSetting each = setting.Given[i];
-                    given.Add(node.Node, Word(each.Source), each.Value, each.Place.Length > 0 ? each.Place : "-", i == setting.Given.Count - 1 ? "in force" : "overruled");
+                    given.Add(
+                        node.Node,
+                        Word(each.Source),
+                        each.Value,
+                        each.Place.Length > 0 ? each.Place : "-",
+                        i == setting.Given.Count - 1 ? "effective" : "overridden");
                 }
 
                 if (setting.HasProblem)
                 {
-                    given.Add(node.Node, "-", "-", "-", $"not in force: {setting.Problem}");
+                    given.Add(node.Node, "-", "-", "-", $"not applied: {setting.Problem}");
                 }
             }
         }

@@ -28,7 +28,7 @@ internal static class TopicSettings
     public static async Task<ExitCode> SetAsync(Session session, GoQueueClient client, string topic, IEnumerable<string> pairs)
     {
         TopicDescription altered = await client.Admin.AlterTopicAsync(topic, TopicSettingText.Parse(pairs), null, session.Cancel);
-        session.Notices.Say($"topic {altered.Name} changed; it has version {altered.Version} now");
+        session.Notices.Say($"topic {altered.Name} updated to version {altered.Version}");
         return ExitCode.Ok;
     }
 
@@ -37,7 +37,7 @@ internal static class TopicSettings
         TopicDescription altered = await client.Admin.UnsetTopicSettingsAsync(topic, keys, session.Cancel);
         foreach (string key in keys)
         {
-            session.Notices.Say($"{key} of topic {altered.Name} is {Value(altered, key)} now");
+            session.Notices.Say($"{key} of topic {altered.Name} is now {Value(altered, key)}");
         }
 
         return ExitCode.Ok;
@@ -45,7 +45,8 @@ internal static class TopicSettings
 
     private static JsonNode? Find(JsonObject settings, string key) => settings.TryGetPropertyValue(key, out JsonNode? value)
         ? value
-        : throw CommandFailure.Usage($"'{key}' is not a setting of a topic", $"known keys: {string.Join(", ", settings.Select(static setting => setting.Key))}");
+        : throw CommandFailure.Usage(
+            $"'{key}' is not a topic setting", $"valid keys: {string.Join(", ", settings.Select(static setting => setting.Key))}");
 
     private static string TextOf(JsonNode? value) => value?.ToString() ?? "-";
 }

@@ -15,8 +15,12 @@ internal static class TenantCommands
 {
     public static void AddTo(CommandTree tree)
     {
-        Command group = tree.AddGroup(null, new Command("tenant", "Tenants: teams that share a cluster, each with names of its own."), new CommandText(
-            "A credential belongs to a tenant: `goqueue key create USER --tenant NAME`. Its callers see and name only what is theirs. Admins see everything, as TENANT/NAME."));
+        Command group = tree.AddGroup(
+            null,
+            new Command("tenant", "Manage tenants (isolated namespaces in one cluster) and quotas."),
+            new CommandText(
+                "Create a credential for a tenant with `goqueue key create USER --tenant NAME`. Its users can access only that tenant's "
+                + "resources. Admins see the resources of all tenants as TENANT/NAME."));
         AddCreate(tree, group);
         AddList(tree, group);
         AddUsage(tree, group);
@@ -28,22 +32,23 @@ internal static class TenantCommands
 
     private static void AddCreate(CommandTree tree, Command group)
     {
-        Argument<string> name = Name("1 to 32 of a-z 0-9 -");
+        Argument<string> name = Name("Tenant name: 1 to 32 characters from a-z, 0-9 and -.");
         tree.Add(
             group,
-            new Command("create", "Make a tenant.") { name },
+            new Command("create", "Create a tenant.") { name },
             new CommandText(string.Empty, ("goqueue tenant create acme", "then: goqueue key create billing --tenant acme --role producer --role consumer")),
             session => session.WithClientAsync(async client =>
             {
                 Tenant made = await client.Tenants.CreateAsync(session.Get(name), session.Cancel);
-                session.Notices.Say($"tenant {made.Name} is there; let somebody in with `goqueue key create USER --tenant {made.Name}`");
+                session.Notices.Say(
+                    $"tenant {made.Name} created; create an API key for it with `goqueue key create USER --tenant {made.Name}`");
                 return ExitCode.Ok;
             }));
     }
 
     private static void AddList(CommandTree tree, Command group) => tree.Add(
         group,
-        new Command("list", "List the tenants with what they have."),
+        new Command("list", "List tenants with their resource counts."),
         CommandText.None,
         session => session.WithClientAsync(async client =>
         {
@@ -60,12 +65,12 @@ internal static class TenantCommands
 
     private static void AddUsage(CommandTree tree, Command group) => tree.Add(
         group,
-        new Command("usage", "List the limits of tenants, users and clients, with what they use of them."),
+        new Command("usage", "List the quotas of tenants, users and clients with their current usage."),
         CommandText.None,
         session => session.WithClientAsync(async client =>
         {
             IReadOnlyList<Quota> quotas = await client.Tenants.ListQuotasAsync(session.Cancel);
-            ResultTable table = new("WHO", "NAME", "QUOTA", "USED", "LIMIT");
+            ResultTable table = new("TYPE", "NAME", "QUOTA", "USED", "LIMIT");
             foreach (Quota quota in quotas)
             {
                 (string who, string name) = quota.HasTenant ? ("tenant", quota.Tenant) : quota.HasUser ? ("user", quota.User) : ("client", quota.Client);
@@ -81,11 +86,15 @@ internal static class TenantCommands
 
     private static void AddSetQuota(CommandTree tree, Command group)
     {
-        Argument<string?> name = new("name") { Description = "Of the tenant, unless --user or --client names somebody.", Arity = ArgumentArity.ZeroOrOne };
-        Option<string?> user = OptionOf.Text("--user", "Limit this user instead.", "NAME");
-        Option<string?> client = OptionOf.Text("--client", "Limit all clients that call themselves so instead; TENANT/NAME for those of a tenant.", "NAME");
+        Argument<string?> name = new("name")
+        {
+            Description = "Tenant name. Omit it when you use --user or --client.", Arity = ArgumentArity.ZeroOrOne,
+        };
+        Option<string?> user = OptionOf.Text("--user", "Set the quota of this user instead.", "NAME");
+        Option<string?> client = OptionOf.Text(
+            "--client", "Set the quota of all clients with this client ID instead. Use TENANT/NAME for a tenant's clients.", "NAME");
         IReadOnlyList<QuotaLimit> limits = QuotaLimit.All();
-        Command command = new("set-quota", "Limit a tenant, a user or a client, for the whole cluster.") { name, user, client };
+        Command command = new("set-quota", "Set cluster-wide quotas for a tenant, user or client.") { name, user, client };
         foreach (QuotaLimit limit in limits)
         {
             command.Add(limit.Option);
@@ -96,9 +105,11 @@ internal static class TenantCommands
             group,
             command,
             new CommandText(
-                "Limits that are not named stay as they are. A limit below what there is takes nothing away. Topics count for who made them, whoever uses them, and transactions for who began them.",
-                ("goqueue tenant set-quota acme --publish-rate 10MiB --max-topics 100", "for all callers of acme together"),
-                ("goqueue tenant set-quota --client importer --publish-rate 1MiB", "for all connections of clients with this name")),
+                "Limits that you omit are unchanged. Setting a limit below the current usage removes nothing. A topic counts against the "
+                + "quota of its creator, regardless of who uses it. A transaction counts against the quota of the user or client that "
+                + "began it.",
+                ("goqueue tenant set-quota acme --publish-rate 10MiB --max-topics 100", "limit all users of tenant acme together"),
+                ("goqueue tenant set-quota --client importer --publish-rate 1MiB", "limit all connections with this client ID")),
             session =>
             {
                 session.Exclusive(user, client);
@@ -116,7 +127,7 @@ internal static class TenantCommands
                 {
                     if (!PlanOptions.Show(session, await cluster.Tenants.ChangeQuotaAsync(plans.Ask(session, new TenantsSetQuotaRequest { Quota = quota }), session.Cancel)))
                     {
-                        session.Notices.Say("the quota holds from now on, on all nodes; `goqueue tenant usage` shows it");
+                        session.Notices.Say("quota set on all nodes; see `goqueue tenant usage`");
                     }
 
                     return ExitCode.Ok;
@@ -126,8 +137,8 @@ internal static class TenantCommands
 
     private static void AddDelete(CommandTree tree, Command group)
     {
-        Argument<string> name = Name("Of the tenant, of which nothing may be left.");
-        Command command = new("delete", "Delete a tenant that has nothing any more.") { name };
+        Argument<string> name = Name("Tenant name. The tenant must have no resources.");
+        Command command = new("delete", "Delete an empty tenant.") { name };
         PlanOptions plans = PlanOptions.Of(command);
         tree.Add(
             group,
@@ -137,7 +148,7 @@ internal static class TenantCommands
             {
                 if (!PlanOptions.Show(session, await client.Tenants.DeleteAsync(plans.Ask(session, new TenantsDeleteRequest { Name = session.Get(name) }), session.Cancel)))
                 {
-                    session.Notices.Say($"tenant {session.Get(name)} is deleted");
+                    session.Notices.Say($"tenant {session.Get(name)} deleted");
                 }
 
                 return ExitCode.Ok;

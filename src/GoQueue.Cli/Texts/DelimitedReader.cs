@@ -47,7 +47,7 @@ internal sealed class DelimitedReader(Stream input, byte delimiter, int maxBytes
             {
                 throw CommandFailure.Refused(
                     $"message {Number + 1} is longer than {maxBytes} bytes",
-                    "send it as a file with --file, in parts, or check that the input has the delimiter you think it has");
+                    "send it with --file, split it, or check that the input uses the expected delimiter");
             }
 
             MakeRoom();

@@ -39,8 +39,9 @@ internal sealed class InputFiles(IReadOnlyList<string> paths, Stream standardInp
         foreach (string path in paths.Where(path => path is not StandardInput && !File.Exists(path)))
         {
             throw Directory.Exists(path)
-                ? CommandFailure.Refused($"cannot read {path}: it is a folder", $"name the files in it, for example {Path.Combine(path, "*")}")
-                : CommandFailure.Refused($"cannot read {path}: there is no such file", "check the name");
+                ? CommandFailure.Refused(
+                    $"cannot read {path}: it is a directory", $"specify the files in it, for example {Path.Combine(path, "*")}")
+                : CommandFailure.Refused($"cannot read {path}: no such file", "check the path");
         }
 
         return this;
@@ -61,7 +62,7 @@ internal sealed class InputFiles(IReadOnlyList<string> paths, Stream standardInp
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw CommandFailure.Refused($"cannot read {path}: {e.Message}", "check the name and its permissions", e);
+            throw CommandFailure.Refused($"cannot read {path}: {e.Message}", "check the path and its permissions", e);
         }
     }
 
@@ -77,7 +78,9 @@ internal sealed class InputFiles(IReadOnlyList<string> paths, Stream standardInp
             content.Write(chunk, 0, read);
             if (content.Length > MaxMessageBytes)
             {
-                throw CommandFailure.Refused($"{path} is larger than {MaxMessageBytes} bytes", "a message cannot be that large; send it in parts, or its lines with --lines");
+                throw CommandFailure.Refused(
+                    $"{path} is larger than {MaxMessageBytes} bytes",
+                    "this exceeds the maximum message size; split the file, or send each line as a message with --lines");
             }
         }
 

@@ -74,7 +74,8 @@ internal sealed class TextStream(Stream input, string name, Encoding? named = nu
 
     public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) => ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException("read it asynchronously: a terminal or pipe may be silent for long");
+    public override int Read(byte[] buffer, int offset, int count) =>
+        throw new NotSupportedException("use ReadAsync: a synchronous read from a terminal or pipe can block indefinitely");
 
     public override void Flush() => throw new NotSupportedException();
 
@@ -122,8 +123,9 @@ internal sealed class TextStream(Stream input, string name, Encoding? named = nu
             long at = line + part[..Math.Clamp(wrong.Index, 0, part.Length)].Count((byte)'\n');
             string shown = string.Join(' ', (wrong.BytesUnknown ?? []).Select(value => $"0x{value:X2}"));
             throw CommandFailure.Refused(
-                $"{name}, line {at} is not text in {encoding!.WebName} ({shown})",
-                "name its encoding, for example --encoding windows-1252 for files of older Windows programs, or send the bytes as they are with --raw",
+                $"{name}, line {at} is not valid {encoding!.WebName} ({shown})",
+                "specify the encoding, for example --encoding windows-1252 for files from older Windows programs, or send the bytes "
+                + "unchanged with --raw",
                 wrong);
         }
     }

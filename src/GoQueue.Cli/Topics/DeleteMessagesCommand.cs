@@ -16,36 +16,45 @@ internal static class DeleteMessagesCommand
     public static void AddTo(CommandTree tree, Command group)
     {
         Argument<string> name = tree.ExistingTopic();
-        Option<long?> before = OptionOf.Whole("--before", [], "Those before this offset, of the partition given by --partition.", "OFFSET", 0, long.MaxValue);
-        Option<string?> time = OptionOf.Text("--before-time", "Those before the first message at or after this time: RFC 3339, ms since 1970, or -7d.", "TIME");
-        Option<bool> all = OptionOf.Flag("--all", "All that are there now.");
-        Option<long?> partition = OptionOf.Whole("--partition", ["-p"], "Only this partition.", "NUMBER", 0, int.MaxValue);
-        Command command = new("delete-messages", "Delete the oldest messages of a topic for good.") { name, before, time, all, partition };
+        Option<long?> before = OptionOf.Whole(
+            "--before", [], "Delete the messages before this offset. Requires --partition.", "OFFSET", 0, long.MaxValue);
+        Option<string?> time = OptionOf.Text(
+            "--before-time",
+            "Delete everything before the first message at or after this time: RFC 3339, Unix milliseconds, or relative (-7d).",
+            "TIME");
+        Option<bool> all = OptionOf.Flag("--all", "Delete all current messages.");
+        Option<long?> partition = OptionOf.Whole("--partition", ["-p"], "Delete only from this partition.", "NUMBER", 0, int.MaxValue);
+        Command command = new("delete-messages", "Permanently delete the oldest messages of a topic.")
+        {
+            name, before, time, all, partition,
+        };
         PlanOptions plans = PlanOptions.Of(command);
         tree.Add(
             group,
             command,
             new CommandText(
-                "Nobody can read them again. Messages that wait for their time stay, and so do the places of groups. A compacted topic keeps the newest message of each key; publish a key without a value instead.",
-                ("goqueue topic delete-messages orders --before-time -30d --dry-run", "what would go"),
-                ("goqueue topic delete-messages orders --partition 2 --before 1500", "offset 1500 is the first that stays"),
-                ("goqueue topic delete-messages orders --all", "an empty topic with its settings and groups")),
+                "Deleted messages cannot be recovered. Pending delayed messages and the committed offsets of groups are kept. A compacted "
+                + "topic retains the latest message of each key; to delete a key, publish a tombstone instead.",
+                ("goqueue topic delete-messages orders --before-time -30d --dry-run", "preview deleting messages older than 30 days"),
+                ("goqueue topic delete-messages orders --partition 2 --before 1500", "make 1500 the start offset of partition 2"),
+                ("goqueue topic delete-messages orders --all", "empty the topic but keep its settings and groups")),
             session => session.WithClientAsync(async client =>
             {
                 if (new Option[] { before, time, all }.Count(session.IsGiven) != 1)
                 {
-                    throw CommandFailure.Usage("which messages?", "give one of --before OFFSET, --before-time TIME and --all");
+                    throw CommandFailure.Usage(
+                        "specify which messages to delete", "use exactly one of --before OFFSET, --before-time TIME and --all");
                 }
 
                 if (session.IsGiven(before) && !session.IsGiven(partition))
                 {
-                    throw CommandFailure.Usage("--before is an offset of one partition", "name it with --partition");
+                    throw CommandFailure.Usage("--before requires --partition", "add --partition NUMBER");
                 }
 
                 DeleteMessagesRequest request = plans.Ask(session, new DeleteMessagesRequest { Topic = session.Get(name) });
                 if (request.Plan.Length > 0 && !session.IsGiven(partition))
                 {
-                    throw CommandFailure.Usage("a plan is about one partition", "name it with --partition");
+                    throw CommandFailure.Usage("--plan requires --partition", "add --partition NUMBER");
                 }
 
                 DateTimeOffset? instant = session.Get(time) is { } text ? OffsetsCommand.ReadTime(session, text) : null;
@@ -76,7 +85,7 @@ internal static class DeleteMessagesCommand
                 session.Results.Write(new CommandResult(new JsonObject { ["topic"] = topic.Name, ["partitions"] = list }, table));
                 if (request.DryRun)
                 {
-                    session.Notices.Say("nothing was deleted; the same command with --partition and --plan deletes exactly this");
+                    session.Notices.Say("nothing was deleted; to apply exactly this plan, run the command with --partition and --plan");
                 }
 
                 return ExitCode.Ok;

@@ -25,17 +25,27 @@ internal static class DeletedTopicCommands
     private static void AddDelete(CommandTree tree, Command group)
     {
         Argument<string> name = tree.ExistingTopic();
-        Option<bool> ifExists = OptionOf.Flag("--if-exists", "Succeed when there is no such topic.");
-        Option<bool> now = OptionOf.Flag("--now", "For good: its disk space is free at once, and nothing can be restored. Where no topic has the name, deleted ones that had it go for good.");
-        Option<bool> dryRun = OptionOf.Flag("--dry-run", "Say what would go, and delete nothing.");
-        Option<long?> expected = OptionOf.Whole("--expected-version", [], "Refuse unless the topic still has this version, as --dry-run and describe show it.", "VERSION", 0, long.MaxValue);
+        Option<bool> ifExists = OptionOf.Flag("--if-exists", "Succeed if the topic does not exist.");
+        Option<bool> now = OptionOf.Flag(
+            "--now",
+            "Delete permanently and free the disk space immediately. If no live topic has this name, purge the deleted topics that had "
+            + "it.");
+        Option<bool> dryRun = OptionOf.Flag("--dry-run", "Show what would be deleted without deleting it.");
+        Option<long?> expected = OptionOf.Whole(
+            "--expected-version",
+            [],
+            "Fail unless the topic still has this version, as shown by --dry-run and describe.",
+            "VERSION",
+            0,
+            long.MaxValue);
         tree.Add(
             group,
             new Command("delete", "Delete a topic with all its messages.") { name, ifExists, now, dryRun, expected },
             new CommandText(
-                "It can be restored for a time that the cluster sets (topics.deleted-retention, a day unless set otherwise). Its name is free at once.",
-                ("goqueue topic delete orders", "and `goqueue topic restore orders` brings it back"),
-                ("goqueue topic delete orders --now", "where the disk is full, or data has to be erased")),
+                "A deleted topic can be restored for the period set by topics.deleted-retention (default: one day). Its name can be reused "
+                + "immediately.",
+                ("goqueue topic delete orders", "delete a topic; `goqueue topic restore orders` restores it"),
+                ("goqueue topic delete orders --now", "delete permanently, to free disk space or erase data")),
             session => session.WithClientAsync(async client =>
             {
                 string topic = session.Get(name);
@@ -46,21 +56,22 @@ internal static class DeletedTopicCommands
                         TopicDeletion plan = await client.Admin.PlanTopicDeletionAsync(topic, session.Cancel);
                         session.Results.Write(new CommandResult(JsonNode.Parse(MessageJson.ToText(plan))!, new ResultTable("TOPIC", "VERSION", "PARTITIONS", "MESSAGES", "GROUPS").AlignRight("VERSION", "PARTITIONS", "MESSAGES", "GROUPS").Add(
                             plan.Name, Text(plan.Version), Text(plan.Partitions), plan.HasMessages ? Text(plan.Messages) : "unknown", Text(plan.Groups))));
-                        session.Notices.Say($"nothing was deleted; --expected-version {plan.Version} deletes this topic, unless it was changed since");
+                        session.Notices.Say(
+                            $"nothing was deleted; use --expected-version {plan.Version} to delete the topic only if it is unchanged");
                         return ExitCode.Ok;
                     }
 
                     if (session.Get(expected) is { } version)
                     {
                         await client.Admin.DeleteTopicAsync(new TopicDeletion { Name = topic, Version = version }, session.Get(now), session.Cancel);
-                        session.Notices.Say($"topic {topic} deleted{(session.Get(now) ? " for good" : string.Empty)}");
+                        session.Notices.Say($"topic {topic} deleted{(session.Get(now) ? " permanently" : string.Empty)}");
                         return ExitCode.Ok;
                     }
 
                     if (session.Get(now))
                     {
                         await client.Admin.EraseTopicAsync(topic, session.Cancel);
-                        session.Notices.Say($"topic {topic} deleted for good");
+                        session.Notices.Say($"topic {topic} deleted permanently");
                         return ExitCode.Ok;
                     }
 
@@ -84,7 +95,7 @@ internal static class DeletedTopicCommands
         CommandText.None,
         session => session.WithClientAsync(async client =>
         {
-            ResultTable table = new ResultTable("NAME", "PARTITIONS", "DELETED", "KEPT-UNTIL", "ID").AlignRight("PARTITIONS");
+            ResultTable table = new ResultTable("NAME", "PARTITIONS", "DELETED", "RESTORABLE-UNTIL", "ID").AlignRight("PARTITIONS");
             JsonArray list = [];
             foreach (DeletedTopicDescription topic in await client.Admin.ListDeletedTopicsAsync(session.Cancel))
             {
@@ -99,17 +110,22 @@ internal static class DeletedTopicCommands
 
     private static void AddRestore(CommandTree tree, Command group)
     {
-        Argument<string> name = new("topic") { Description = "The name that the topic had." };
-        Option<string?> newName = OptionOf.Text("--as", "The name that it is to have, when another topic has the old one.", "NAME");
-        Option<string?> id = OptionOf.Text("--id", "Which of several with the name (see `goqueue topic deleted`). Default: the one that was deleted last.", "ID");
-        Option<bool> dryRun = OptionOf.Flag("--dry-run", "Say what would come back, and change nothing.");
+        Argument<string> name = new("topic") { Description = "Name of the deleted topic." };
+        Option<string?> newName = OptionOf.Text(
+            "--as", "Restore under this name, for example because the original name is in use.", "NAME");
+        Option<string?> id = OptionOf.Text(
+            "--id",
+            "Topic ID, if several deleted topics had this name (see `goqueue topic deleted`). Default: the most recently deleted.",
+            "ID");
+        Option<bool> dryRun = OptionOf.Flag("--dry-run", "Show what would be restored without restoring it.");
         tree.Add(
             group,
-            new Command("restore", "Bring a deleted topic back.") { name, newName, id, dryRun },
+            new Command("restore", "Restore a deleted topic.") { name, newName, id, dryRun },
             new CommandText(
-                "With its messages, settings, positions of groups and delayed messages. Its messages did not get older meanwhile.",
-                ("goqueue topic restore orders", "the one that was deleted last"),
-                ("goqueue topic restore orders --as orders-old", "when there is a new topic orders")),
+                "The topic is restored with its messages, settings, committed offsets and delayed messages. The time for which it was "
+                + "deleted does not count towards retention.",
+                ("goqueue topic restore orders", "restore the most recently deleted topic with this name"),
+                ("goqueue topic restore orders --as orders-old", "restore it next to a new topic named orders")),
             session => session.WithClientAsync(async client =>
             {
                 TopicDescription topic;
@@ -123,10 +139,15 @@ internal static class DeletedTopicCommands
                 }
                 catch (GoQueueException e) when (e.Code == ErrorCode.UnknownTopic)
                 {
-                    throw CommandFailure.Refused(e.Detail, "see what can be restored with `goqueue topic deleted`", e);
+                    throw CommandFailure.Refused(e.Detail, "list the restorable topics with `goqueue topic deleted`", e);
                 }
 
-                TopicCommands.Report(session, topic, $"topic {session.Get(name)} {(session.Get(dryRun) ? "would be" : "is")} restored{(topic.Name == session.Get(name) ? string.Empty : $" as {topic.Name}")} with {TopicCommands.Count(topic.Partitions.Count, "partition")}");
+                TopicCommands.Report(
+                    session,
+                    topic,
+                    $"topic {session.Get(name)} {(session.Get(dryRun) ? "would be" : "was")} "
+                    + $"restored{(topic.Name == session.Get(name) ? string.Empty : $" as {topic.Name}")} with "
+                    + $"{TopicCommands.Count(topic.Partitions.Count, "partition")}");
                 return ExitCode.Ok;
             }));
     }

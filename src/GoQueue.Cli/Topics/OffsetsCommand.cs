@@ -15,14 +15,17 @@ internal static class OffsetsCommand
     public static void AddTo(CommandTree tree)
     {
         Argument<string> topic = tree.ExistingTopic();
-        Option<string?> time = OptionOf.Text("--time", "Also find the first offset at or after this time: RFC 3339, ms since 1970, now, or -1h.", "TIME");
+        Option<string?> time = OptionOf.Text(
+            "--time", "Also show the first offset at or after this time: RFC 3339, Unix milliseconds, now, or relative (-1h).", "TIME");
         tree.Add(
             null,
-            new Command("offsets", "Show the start and end of every partition of a topic.") { topic, time },
+            new Command("offsets", "Show the start and end offsets of each partition of a topic.") { topic, time },
             new CommandText(
-                "START is the first offset that can be read, END the one the next message will get. END-START counts the offsets between them; a compacted partition holds fewer messages. LAST-STABLE is there while a transaction is open: readers wait at its first message.",
-                ("goqueue offsets orders", "where each partition starts and ends"),
-                ("goqueue offsets orders --time -1h", "and where the last hour begins")),
+                "START is the first readable offset. END is the offset of the next message. END-START counts offsets, so a compacted "
+                + "partition can contain fewer messages. LAST-STABLE appears while a transaction is open: read-committed consumers stop at "
+                + "that offset.",
+                ("goqueue offsets orders", "show the offset range of each partition"),
+                ("goqueue offsets orders --time -1h", "also show the first offset of the last hour")),
             session => session.WithClientAsync(async client =>
             {
                 DateTimeOffset? instant = session.Get(time) is { } text ? ReadTime(session, text) : null;
@@ -37,7 +40,7 @@ internal static class OffsetsCommand
     /// <exception cref="CommandFailure">It is not a time.</exception>
     public static DateTimeOffset ReadTime(Session session, string text) => InstantText.TryParse(text, session.Environment.Time.GetUtcNow(), out long millis)
         ? DateTimeOffset.FromUnixTimeMilliseconds(millis)
-        : throw CommandFailure.Usage($"'{text}' is not a time", $"use {InstantText.Expected}");
+        : throw CommandFailure.Usage($"'{text}' is not a valid time", $"use {InstantText.Expected}");
 
     private static CommandResult Result(TopicDescription topic, PartitionOffsets[] offsets, DateTimeOffset? instant)
     {

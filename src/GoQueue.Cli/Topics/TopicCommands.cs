@@ -30,9 +30,10 @@ internal static class TopicCommands
 
     private static void AddCreate(CommandTree tree, Command group)
     {
-        Argument<string> name = new("topic") { Description = "Name of the topic: 1 to 249 of A-Z a-z 0-9 . _ -" };
-        Option<long?> partitions = OptionOf.Whole("--partitions", [], "Number of partitions, 1 to 10000. Default: the server's, usually 3.", "COUNT", 1, MostPartitions);
-        Option<bool> ifNotExists = OptionOf.Flag("--if-not-exists", "Succeed when the topic exists already; its settings stay as they are.");
+        Argument<string> name = new("topic") { Description = "Topic name: 1 to 249 characters from A-Z a-z 0-9 . _ -" };
+        Option<long?> partitions = OptionOf.Whole(
+            "--partitions", [], "Number of partitions, 1 to 10000. Default: the server's setting, usually 3.", "COUNT", 1, MostPartitions);
+        Option<bool> ifNotExists = OptionOf.Flag("--if-not-exists", "Succeed if the topic already exists. Its settings are not changed.");
         TopicSettingOptions settings = new();
         Command command = new("create", "Create a topic.") { name, partitions, ifNotExists };
         settings.AddTo(command);
@@ -41,11 +42,13 @@ internal static class TopicCommands
             command,
             new CommandText(
                 string.Empty,
-                ("goqueue topic create orders", "with the defaults"),
-                ("goqueue topic create orders --partitions 12 --retention 30d --max-message-bytes 4MiB", "with settings"),
-                ("goqueue topic create payments --replication-factor 3 --min-in-sync-replicas 2", "three copies, of which two must have a message before it is acknowledged"),
-                ("goqueue topic create jobs --max-attempts 5 --visibility 5m --retry-backoff 10s", "for workers that take minutes, and may fail"),
-                ("goqueue topic create prices --cleanup-policy compact --config segmentMs=3600000", "keep the last value of every key")),
+                ("goqueue topic create orders", "use the default settings"),
+                ("goqueue topic create orders --partitions 12 --retention 30d --max-message-bytes 4MiB", "use custom settings"),
+                ("goqueue topic create payments --replication-factor 3 --min-in-sync-replicas 2",
+                    "use three replicas and require at least two in sync for acks=all"),
+                ("goqueue topic create jobs --max-attempts 5 --visibility 5m --retry-backoff 10s",
+                    "configure retries for slow jobs that can fail"),
+                ("goqueue topic create prices --cleanup-policy compact --config segmentMs=3600000", "keep the latest value of each key")),
             session => session.WithClientAsync(async client =>
             {
                 string topic = session.Get(name);
@@ -69,7 +72,7 @@ internal static class TopicCommands
                         throw;
                     }
 
-                    Report(session, await client.Admin.DescribeTopicAsync(topic, session.Cancel), $"topic {topic} exists already");
+                    Report(session, await client.Admin.DescribeTopicAsync(topic, session.Cancel), $"topic {topic} already exists");
                 }
 
                 return ExitCode.Ok;
@@ -78,11 +81,11 @@ internal static class TopicCommands
 
     private static void AddList(CommandTree tree, Command group)
     {
-        Option<string?> search = OptionOf.Text("--search", "Only those with this text in their name.", "TEXT");
+        Option<string?> search = OptionOf.Text("--search", "Show only topics whose name contains this text.", "TEXT");
         tree.Add(
             group,
             new Command("list", "List the topics.") { search },
-            new CommandText(string.Empty, ("goqueue topic list -o json | jq -r '.[].name'", "only the names")),
+            new CommandText(string.Empty, ("goqueue topic list -o json | jq -r '.[].name'", "print only the names")),
             session => session.WithClientAsync(async client =>
             {
                 session.Results.Write(TopicResult.OfMany(await client.Admin.ListTopicsAsync(session.Get(search) ?? string.Empty, session.Cancel)));
@@ -96,7 +99,7 @@ internal static class TopicCommands
         tree.Add(
             group,
             new Command("describe", "Show the settings and the partitions of a topic.") { name },
-            new CommandText("DEFAULT stands beside the settings that differ from what a topic gets that is created now."),
+            new CommandText("The DEFAULT column shows the current default for each setting that differs from it."),
             session => session.WithClientAsync(async client =>
             {
                 session.Results.Write(TopicResult.OfOne(await client.Admin.DescribeTopicAsync(session.Get(name), session.Cancel)));
@@ -107,9 +110,10 @@ internal static class TopicCommands
     private static void AddAlter(CommandTree tree, Command group)
     {
         Argument<string> name = tree.ExistingTopic();
-        Option<long?> expected = OptionOf.Whole("--expected-version", [], "Refuse unless the topic still has this version (see describe).", "VERSION", 0, long.MaxValue);
+        Option<long?> expected = OptionOf.Whole(
+            "--expected-version", [], "Fail unless the topic still has this version (see describe).", "VERSION", 0, long.MaxValue);
         TopicSettingOptions settings = new();
-        Command command = new("alter", "Change settings of a topic while it is in use; what is not given stays.") { name, expected };
+        Command command = new("alter", "Change the settings of a topic online. Omitted settings are unchanged.") { name, expected };
         settings.AddTo(command);
         PlanOptions plans = PlanOptions.Of(command);
         tree.Add(
@@ -117,14 +121,15 @@ internal static class TopicCommands
             command,
             new CommandText(
                 string.Empty,
-                ("goqueue topic alter orders --retention 14d --retention-bytes 10GiB", "keep messages longer, but not too many"),
-                ("goqueue topic alter orders --retention 1d --dry-run", "what would change")),
+                ("goqueue topic alter orders --retention 14d --retention-bytes 10GiB",
+                    "retain messages for 14 days, up to 10 GiB per partition"),
+                ("goqueue topic alter orders --retention 1d --dry-run", "preview the change")),
             session => session.WithClientAsync(async client =>
             {
                 TopicConfiguration changes = settings.Read(session);
                 if (changes == new TopicConfiguration())
                 {
-                    throw CommandFailure.Usage("nothing to change", "give at least one setting, for example --retention 14d");
+                    throw CommandFailure.Usage("nothing to change", "specify at least one setting, for example --retention 14d");
                 }
 
                 plans.Exclude(session, expected);
@@ -138,7 +143,7 @@ internal static class TopicCommands
                 TopicDescription altered = await (choice.Plan.Length > 0
                     ? client.Admin.AlterTopicAsync(new Plan { Id = choice.Plan }, session.Get(name), changes, session.Cancel)
                     : client.Admin.AlterTopicAsync(session.Get(name), changes, session.Get(expected), session.Cancel));
-                Report(session, altered, $"topic {altered.Name} changed; it has version {altered.Version} now");
+                Report(session, altered, $"topic {altered.Name} updated to version {altered.Version}");
                 return ExitCode.Ok;
             }));
     }
@@ -146,18 +151,20 @@ internal static class TopicCommands
     private static void AddPartitions(CommandTree tree, Command group)
     {
         Argument<string> name = tree.ExistingTopic();
-        Option<long?> total = OptionOf.Whole("--total", [], "How many partitions there are to be.", "COUNT", 1, MostPartitions);
+        Option<long?> total = OptionOf.Whole("--total", [], "Total number of partitions after the change.", "COUNT", 1, MostPartitions);
         total.Required = true;
-        Option<long?> expected = OptionOf.Whole("--expected-version", [], "Refuse unless the topic still has this version (see describe).", "VERSION", 0, long.MaxValue);
-        Command command = new("add-partitions", "Add partitions to a topic while it is in use.") { name, total, expected };
+        Option<long?> expected = OptionOf.Whole(
+            "--expected-version", [], "Fail unless the topic still has this version (see describe).", "VERSION", 0, long.MaxValue);
+        Command command = new("add-partitions", "Add partitions to a topic online.") { name, total, expected };
         PlanOptions plans = PlanOptions.Of(command);
         tree.Add(
             group,
             command,
             new CommandText(
-                "The widest key ranges are halved. Keys of a moved half go to another partition from then on; what was published of them before stays where it is.",
-                ("goqueue topic add-partitions orders --total 12 --dry-run", "where they would be, and how many keys move"),
-                ("goqueue topic add-partitions orders --total 12", "twelve in all")),
+                "The widest key hash ranges are split in half, and new messages for one half go to a new partition. With the murmur2 "
+                + "partitioner, keys of any partition can move instead. Existing messages stay in their partitions.",
+                ("goqueue topic add-partitions orders --total 12 --dry-run", "preview the new partitions and the share of keys that move"),
+                ("goqueue topic add-partitions orders --total 12", "increase the total to 12 partitions")),
             session => session.WithClientAsync(async client =>
             {
                 plans.Exclude(session, expected);
@@ -172,7 +179,7 @@ internal static class TopicCommands
                 TopicDescription altered = await (choice.Plan.Length > 0
                     ? client.Admin.AddPartitionsAsync(new Plan { Id = choice.Plan }, topic, wanted, session.Cancel)
                     : client.Admin.AddPartitionsAsync(topic, wanted, session.Get(expected), session.Cancel));
-                Report(session, altered, $"topic {altered.Name} has {Count(altered.Partitions.Count, "partition")} now");
+                Report(session, altered, $"topic {altered.Name} now has {Count(altered.Partitions.Count, "partition")}");
                 return ExitCode.Ok;
             }));
     }

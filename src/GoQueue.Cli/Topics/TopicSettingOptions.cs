@@ -7,69 +7,139 @@ namespace GoQueue.Cli.Topics;
 /// <summary>The settings of a topic as options, for create and alter, and as <c>--config key=value</c> with the names that the REST interface uses.</summary>
 internal sealed class TopicSettingOptions
 {
-    private readonly Option<TimeSpan?> retention = OptionOf.Duration("--retention", "Keep messages at least this long; -1 for ever. Default 7d.", forever: true);
-    private readonly Option<long?> retentionBytes = OptionOf.Size("--retention-bytes", "Keep at most about this much per partition; -1 for no limit. Default -1.", unlimited: true);
-    private readonly Option<long?> segmentBytes = OptionOf.Size("--segment-bytes", "Size at which a log segment is closed. Default 64MiB.");
-    private readonly Option<TimeSpan?> segmentAge = OptionOf.Duration("--segment-age", "Age at which a log segment is closed. Default 7d.");
+    private readonly Option<TimeSpan?> retention = OptionOf.Duration(
+        "--retention", "Minimum time to retain messages; -1 for unlimited. Default: 7d.", forever: true);
+    private readonly Option<long?> retentionBytes = OptionOf.Size(
+        "--retention-bytes", "Approximate maximum size retained per partition; -1 for unlimited. Default: -1.", unlimited: true);
+    private readonly Option<long?> segmentBytes = OptionOf.Size(
+        "--segment-bytes", "Size at which a log segment is rolled. Default: 64MiB.");
+    private readonly Option<TimeSpan?> segmentAge = OptionOf.Duration(
+        "--segment-age", "Age at which a log segment is rolled. Default: 7d.");
     private readonly Option<TopicCleanup?> cleanup = OptionOf.Choice<TopicCleanup>(
-        "--cleanup-policy", [], "Delete old messages, or keep the last one of every key. Default delete.", ("delete", TopicCleanup.Delete), ("compact", TopicCleanup.Compact));
+        "--cleanup-policy",
+        [],
+        "delete removes old messages; compact keeps the latest message of each key. Default: delete.",
+        ("delete", TopicCleanup.Delete),
+        ("compact", TopicCleanup.Compact));
 
-    private readonly Option<long?> maxMessageBytes = OptionOf.Size("--max-message-bytes", "Largest batch of messages. Default 1MiB.");
+    private readonly Option<long?> maxMessageBytes = OptionOf.Size(
+        "--max-message-bytes", "Maximum size of a message batch. Default: 1MiB.");
     private readonly Option<TopicFlush?> flushMode = OptionOf.Choice<TopicFlush>(
         "--flush-mode",
         [],
-        "When data is forced to the disk: before it is acknowledged, every --flush-interval, or when the system likes. Default flush.",
+        "When to fsync: before acknowledging (flush), every --flush-interval (interval), or when the operating system decides (none). "
+        + "Default: flush.",
         ("flush", TopicFlush.Flush),
         ("interval", TopicFlush.Interval),
         ("none", TopicFlush.None));
 
-    private readonly Option<TimeSpan?> flushInterval = OptionOf.Duration("--flush-interval", "Used with --flush-mode interval. Default 1s.");
+    private readonly Option<TimeSpan?> flushInterval = OptionOf.Duration(
+        "--flush-interval", "Time between fsyncs with --flush-mode interval. Default: 1s.");
     private readonly Option<long?> replicationFactor = OptionOf.Whole(
-        "--replication-factor", [], "Replicas of each partition, used when partitions are placed. Default 3, or as many as there are nodes.", "COUNT", 1, 8);
+        "--replication-factor",
+        [],
+        "Number of replicas per partition, applied when partitions are assigned to nodes. Default: 3, or the number of nodes if lower.",
+        "COUNT",
+        1,
+        8);
 
     private readonly Option<long?> minInSync = OptionOf.Whole(
-        "--min-in-sync-replicas", [], "With fewer replicas in sync, acks=all is refused. Default 2 with three replicas or more, else 1.", "COUNT", 1, 8);
+        "--min-in-sync-replicas",
+        [],
+        "Minimum number of in-sync replicas for acks=all. Default: 2 with three or more replicas, otherwise 1.",
+        "COUNT",
+        1,
+        8);
 
     private readonly Option<bool?> unclean = OptionOf.Choice<bool>(
-        "--unclean-leader-election", [], "Whether a replica that may lack acknowledged messages may lead when no other can. Default false.", ("true", true), ("false", false));
+        "--unclean-leader-election",
+        [],
+        "Allow an out-of-sync replica to become leader as a last resort. Acknowledged messages can be lost. Default: false.",
+        ("true", true),
+        ("false", false));
 
-    private readonly Option<long?> maxAttempts = OptionOf.Whole("--max-attempts", [], "How often a consumer group tries a message before it is given up. Default 3.", "COUNT", 1, 1000);
-    private readonly Option<TimeSpan?> visibility = OptionOf.Duration("--visibility", "How long a message stays with a consumer of a group that is not heard of. Default 30s.");
-    private readonly Option<TimeSpan?> retryBackoff = OptionOf.Duration("--retry-backoff", "How long a message rests after its first failure; grows with each further one, up to a minute. Default 1s.");
+    private readonly Option<long?> maxAttempts = OptionOf.Whole(
+        "--max-attempts", [], "Maximum number of delivery attempts before a message is dead-lettered. Default: 3.", "COUNT", 1, 1000);
+    private readonly Option<TimeSpan?> visibility = OptionOf.Duration(
+        "--visibility", "Visibility timeout: how long a message stays leased to an unresponsive consumer. Default: 30s.");
+    private readonly Option<TimeSpan?> retryBackoff = OptionOf.Duration(
+        "--retry-backoff",
+        "Backoff after the first failed attempt. It grows with each failure, up to one minute or this value, whichever is longer. Default: "
+        + "1s.");
     private readonly Option<TopicRetryBackoff?> retryBackoffType = OptionOf.Choice<TopicRetryBackoff>(
-        "--retry-backoff-type", [], "How it grows: 1, 2, 4, 8 s or 1, 2, 3, 4 s. Default exponential.", ("exponential", TopicRetryBackoff.Exponential), ("linear", TopicRetryBackoff.Linear));
+        "--retry-backoff-type",
+        [],
+        "Backoff growth: exponential (1, 2, 4, 8 s) or linear (1, 2, 3, 4 s). Default: exponential.",
+        ("exponential", TopicRetryBackoff.Exponential),
+        ("linear", TopicRetryBackoff.Linear));
 
     private readonly Option<bool?> deadLetter = OptionOf.Choice<bool>(
-        "--dead-letter", [], "Whether messages that are given up are kept in TOPIC.dlq (see goqueue dlq). Default true.", ("true", true), ("false", false));
+        "--dead-letter",
+        [],
+        "Store messages that exhaust their attempts or are rejected in TOPIC.dlq (see goqueue dlq). Default: true.",
+        ("true", true),
+        ("false", false));
 
     private readonly Option<bool?> deadLetterExpired = OptionOf.Choice<bool>(
-        "--dead-letter-expired", [], "Whether messages that outlived their goqueue-ttl-ms before a group got them are kept there too. Default false.", ("true", true), ("false", false));
+        "--dead-letter-expired",
+        [],
+        "Also dead-letter messages whose TTL (goqueue-ttl-ms) expires before a group receives them. Default: false.",
+        ("true", true),
+        ("false", false));
 
     private readonly Option<TopicTimestamps?> timestamps = OptionOf.Choice<TopicTimestamps>(
-        "--timestamps", [], "Whose clock dates the messages: the producer's, or the server's when it stores them. Default create.", ("create", TopicTimestamps.Create), ("append", TopicTimestamps.Append));
+        "--timestamps",
+        [],
+        "Timestamp type: set by the producer (create) or by the broker (append). Default: create.",
+        ("create", TopicTimestamps.Create),
+        ("append", TopicTimestamps.Append));
 
     private readonly Option<TimeSpan?> timestampDifference = OptionOf.Duration(
-        "--timestamp-difference", "How far the timestamps of producers may be from the server's clock; others are refused. Default -1, any.", forever: true);
+        "--timestamp-difference",
+        "Reject messages whose timestamp differs from the broker's clock by more than this. Default: -1 (unlimited).",
+        forever: true);
 
     private readonly Option<TimeSpan?> deduplicationWindow = OptionOf.Duration(
-        "--deduplication-window", "How long ids of messages are remembered, so that repeats are recognised; up to 30d, 0 for not at all. Default 10m.");
+        "--deduplication-window",
+        "How long message IDs are remembered for deduplication, up to 30d; 0 disables deduplication. Default: 10m.");
 
     private readonly Option<string?> priorityWeights = OptionOf.Text(
-        "--priority-weights", "How queues share deliveries out between critical, high, normal, low and background messages that wait, or strict: the most urgent first. Default 50/25/15/7/3.", "WEIGHTS");
+        "--priority-weights",
+        "Delivery weights of the priorities critical, high, normal, low and background in shared groups, or strict for highest priority "
+        + "first. Default: 50/25/15/7/3.",
+        "WEIGHTS");
 
     private readonly Option<TopicPriorityUnit?> priorityUnit = OptionOf.Choice<TopicPriorityUnit>(
-        "--priority-unit", [], "What those weights are shares of. Default bytes.", ("bytes", TopicPriorityUnit.Bytes), ("messages", TopicPriorityUnit.Messages));
+        "--priority-unit",
+        [],
+        "Unit in which the priority weights are measured. Default: bytes.",
+        ("bytes", TopicPriorityUnit.Bytes),
+        ("messages", TopicPriorityUnit.Messages));
 
     private readonly Option<TopicSchemaValidation?> schemaValidation = OptionOf.Choice<TopicSchemaValidation>(
-        "--schema-validation", [], "Whether messages have to fit the schema that they name: those that do not are marked, or refused. Default off.", ("off", TopicSchemaValidation.Off), ("warn", TopicSchemaValidation.Warn), ("enforce", TopicSchemaValidation.Enforce));
+        "--schema-validation",
+        [],
+        "Validate messages against their schema: warn marks invalid messages, and enforce rejects them. Default: off.",
+        ("off", TopicSchemaValidation.Off),
+        ("warn", TopicSchemaValidation.Warn),
+        ("enforce", TopicSchemaValidation.Enforce));
 
     private readonly Option<TopicPartitioner?> partitioner = OptionOf.Choice<TopicPartitioner>(
-        "--partitioner", [], "How keys are placed: by ranges of hashes, or by murmur2 as Kafka's Java client does, for topics that Kafka clients write to as well. Default ranges.", ("ranges", TopicPartitioner.Ranges), ("murmur2", TopicPartitioner.Murmur2));
+        "--partitioner",
+        [],
+        "How keys map to partitions: hash ranges, or murmur2 as in Kafka's Java client. Use murmur2 if Kafka clients also produce to the "
+        + "topic. Default: ranges.",
+        ("ranges", TopicPartitioner.Ranges),
+        ("murmur2", TopicPartitioner.Murmur2));
 
     private readonly Option<string?> tracing = OptionOf.Text(
-        "--tracing", "Messages whose life is recorded (see goqueue trace): failures, a share such as 1%, flagged (what its producer traces), or flagged+1%. Default failures.", "SHARE");
+        "--tracing",
+        "Messages to trace (see goqueue trace): failures, a sample such as 1%, flagged (traced by the producer), or flagged+1%. Default: "
+        + "failures.",
+        "SAMPLING");
 
-    private readonly Option<string[]> config = OptionOf.Texts("--config", [], "A setting by its name, such as retentionMs=60000 or cleanup.policy=compact.", "KEY=VALUE");
+    private readonly Option<string[]> config = OptionOf.Texts(
+        "--config", [], "Setting by name, such as retentionMs=60000 or cleanup.policy=compact.", "KEY=VALUE");
 
     public void AddTo(Command command)
     {

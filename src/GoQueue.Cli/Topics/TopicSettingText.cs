@@ -27,7 +27,7 @@ internal static class TopicSettingText
             int equals = pair.IndexOf('=');
             if (equals <= 0)
             {
-                throw CommandFailure.Usage($"'{pair}' (--config) is not KEY=VALUE", $"known keys: {Names}");
+                throw CommandFailure.Usage($"'{pair}' (--config) is not KEY=VALUE", $"valid keys: {Names}");
             }
 
             settings = Apply(settings, pair[..equals], pair[(equals + 1)..]);
@@ -70,12 +70,12 @@ internal static class TopicSettingText
     public static string Duration(TimeSpan? duration) => duration switch
     {
         null => "-",
-        { } forever when forever == Timeout.InfiniteTimeSpan => "for ever",
+        { } forever when forever == Timeout.InfiniteTimeSpan => "unlimited",
         { } known => DurationText.Format(known),
     };
 
     /// <summary>For people: <c>64MiB</c>, <c>no limit</c>.</summary>
-    public static string Size(long? bytes) => bytes switch { null => "-", -1 => "no limit", { } known => ByteSizeText.Format(known) };
+    public static string Size(long? bytes) => bytes switch { null => "-", -1 => "unlimited", { } known => ByteSizeText.Format(known) };
 
     private static TopicConfiguration Apply(TopicConfiguration settings, string key, string value)
     {
@@ -108,7 +108,7 @@ internal static class TopicSettingText
             "schemavalidation" => settings with { SchemaValidation = Word<TopicSchemaValidation>(key, value) },
             "partitioner" => settings with { Partitioner = Word<TopicPartitioner>(key, value) },
             "tracing" => settings with { Tracing = value },
-            _ => throw CommandFailure.Usage($"'{key}' (--config) is not a setting of a topic", $"known keys: {Names}"),
+            _ => throw CommandFailure.Usage($"'{key}' (--config) is not a topic setting", $"valid keys: {Names}"),
         };
     }
 
@@ -125,7 +125,9 @@ internal static class TopicSettingText
         }
 
         // Who writes a unit means it: 7d.
-        return DurationText.TryParse(value, out TimeSpan duration) ? duration : throw Wrong(key, value, "whole milliseconds" + (forever ? " or -1 for ever" : string.Empty));
+        return DurationText.TryParse(value, out TimeSpan duration)
+            ? duration
+            : throw Wrong(key, value, "whole milliseconds" + (forever ? " or -1 for unlimited" : string.Empty));
     }
 
     private static TimeSpan Hours(string key, string value)
@@ -137,7 +139,7 @@ internal static class TopicSettingText
 
         return double.TryParse(value, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out double hours) && hours <= Longest.TotalHours
             ? TimeSpan.FromHours(hours)
-            : throw Wrong(key, value, "a number of hours or -1 for ever");
+            : throw Wrong(key, value, "a number of hours or -1 for unlimited");
     }
 
     private static long Bytes(string key, string value) => ByteSizeText.TryParse(value, out long bytes) ? bytes : throw Wrong(key, value, ByteSizeText.Expected);
@@ -153,7 +155,7 @@ internal static class TopicSettingText
             : throw Wrong(key, value, string.Join(" or ", Enum.GetNames<T>()).ToLowerInvariant());
 
     private static CommandFailure Wrong(string key, string value, string expected) =>
-        CommandFailure.Usage($"'{value}' is not a value for {key} (--config)", $"expected {expected}");
+        CommandFailure.Usage($"'{value}' is not a valid value for {key} (--config)", $"expected {expected}");
 
     private static long? Millis(TimeSpan? duration) => duration == Timeout.InfiniteTimeSpan ? -1 : (long?)duration?.TotalMilliseconds;
 }

@@ -19,19 +19,20 @@ internal static class TopicStatsCommand
         Option<TopicOrder?> sort = OptionOf.Choice(
             "--sort",
             [],
-            "What stands first. Default: name.",
+            "Sort order. Default: name.",
             ("name", TopicOrder.Unspecified), ("size", TopicOrder.Size), ("partitions", TopicOrder.Partitions), ("created", TopicOrder.Created), ("busy", TopicOrder.Busy), ("idle", TopicOrder.Idle));
-        Option<string?> prefix = OptionOf.Text("--prefix", "Only those whose names begin so.", "TEXT");
-        Option<string?> search = OptionOf.Text("--search", "Only those with this text in their name.", "TEXT");
-        Option<long?> max = OptionOf.Whole("--max", [], "Show so many at most. Default 20.", "COUNT", 1, 1000);
+        Option<string?> prefix = OptionOf.Text("--prefix", "Show only topics with this name prefix.", "TEXT");
+        Option<string?> search = OptionOf.Text("--search", "Show only topics whose name contains this text.", "TEXT");
+        Option<long?> max = OptionOf.Whole("--max", [], "Maximum number of topics to show. Default: 20.", "COUNT", 1, 1000);
         tree.Add(
             group,
-            new Command("stats", "Show how much topics hold and how much they are used.") { sort, prefix, search, max },
+            new Command("stats", "Show the size and activity of topics.") { sort, prefix, search, max },
             new CommandText(
-                "busy counts the messages that have a timestamp of the last hour. idle goes by the timestamp of the last message or progress of a group; readers without a group leave no trace.",
-                ("goqueue topic stats --sort size", "who fills the disks"),
-                ("goqueue topic stats --sort busy --max 5", "the five with the most messages in the last hour"),
-                ("goqueue topic stats --sort idle", "those that were not used for the longest time")),
+                "busy sorts by the number of messages with a timestamp in the last hour. idle sorts by the time of the last message or the "
+                + "last progress of a consumer group. Reads without a group do not count as activity.",
+                ("goqueue topic stats --sort size", "show the largest topics"),
+                ("goqueue topic stats --sort busy --max 5", "show the five topics with the most messages in the last hour"),
+                ("goqueue topic stats --sort idle", "show the topics that have been idle longest")),
             session => session.WithClientAsync(async client =>
             {
                 ListTopicStatsRequest request = new()
@@ -42,12 +43,14 @@ internal static class TopicStatsCommand
                 session.Results.Write(Result(answer, request.Order));
                 if (answer.Total > answer.Topics.Count)
                 {
-                    session.Notices.Say($"the first {Text(answer.Topics.Count)} of {TopicCommands.Count(answer.Total, "topic")}");
+                    session.Notices.Say($"showing the first {Text(answer.Topics.Count)} of {TopicCommands.Count(answer.Total, "topic")}");
                 }
 
                 if (answer.Unmeasured > 0)
                 {
-                    session.Notices.Say($"the leaders of {TopicCommands.Count(answer.Unmeasured, "topic")} did not all answer in time: the order may be wrong for these");
+                    session.Notices.Say(
+                        $"some partition leaders of {TopicCommands.Count(answer.Unmeasured, "topic")} did not respond in time, so the sort "
+                        + $"order may be inaccurate");
                 }
 
                 return ExitCode.Ok;

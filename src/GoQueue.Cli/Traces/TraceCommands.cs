@@ -17,43 +17,52 @@ internal static class TraceCommands
     {
         Command trace = tree.AddGroup(
             null,
-            new Command("trace", "What happened to messages: their recorded lives."),
-            new CommandText("What fails is always recorded; of the rest, what the topic's setting tracing says (goqueue topic alter TOPIC --tracing 1%)."));
+            new Command("trace", "Inspect message traces."),
+            new CommandText(
+                "Failures are always traced. Other messages are sampled according to the topic's tracing setting (goqueue topic alter "
+                + "TOPIC --tracing 1%)."));
         AddList(tree, trace);
         AddGet(tree, trace);
         AddSearch(tree, trace);
         AddStats(tree, trace);
     }
 
-    private static Option<long?> Max() => OptionOf.Whole("--max", [], "Show so many messages at most. Default 20.", "COUNT", 1, 1000);
+    private static Option<long?> Max() => OptionOf.Whole("--max", [], "Maximum number of messages to show. Default: 20.", "COUNT", 1, 1000);
 
     private static void AddList(CommandTree tree, Command trace)
     {
         Option<long?> max = Max();
         tree.Add(
             trace,
-            new Command("list", "List the newest messages that were recorded.") { max },
-            new CommandText(string.Empty, ("goqueue trace list", "the last twenty to which something happened")),
+            new Command("list", "List the most recently traced messages.") { max },
+            new CommandText(string.Empty, ("goqueue trace list", "list the 20 messages with the most recent trace events")),
             session => session.WithClientAsync(async client => Show(session, await client.Traces.SearchAsync(new TraceSearch { Limit = (int)(session.Get(max) ?? 20) }, session.Cancel))));
     }
 
     private static void AddGet(CommandTree tree, Command trace)
     {
-        Argument<string[]> what = new("what") { Description = "A trace id, or topic, partition and offset of a message.", Arity = new ArgumentArity(1, 3) };
+        Argument<string[]> what = new("trace-or-message")
+        {
+            Description = "A trace ID, or the topic, partition and offset of a message.", Arity = new ArgumentArity(1, 3),
+        };
         tree.Add(
             trace,
-            new Command("get", "Draw the life of a message as a timeline.") { what },
+            new Command("get", "Show the trace of a message as a timeline.") { what },
             new CommandText(
-                "A trace id is the second part of the header traceparent, and may name several messages. In the line beside each step, - leads from the step before and * is the step.",
-                ("goqueue trace get orders 2 4711", "the message at offset 4711 of partition 2, with its dead letters and what became of them"),
-                ("goqueue trace get 4bf92f3577b34da6a3ce929d0e0e4736", "all messages of that trace")),
+                "The trace ID is the second field of the traceparent header. Several messages can share one trace ID. In the timeline, * "
+                + "marks an event and - marks the time since the previous event.",
+                ("goqueue trace get orders 2 4711",
+                    "show the message at offset 4711 of partition 2, including dead-lettering and redrives"),
+                ("goqueue trace get 4bf92f3577b34da6a3ce929d0e0e4736", "show all messages with this trace ID")),
             session => session.WithClientAsync(async client =>
             {
                 TraceReport found = await FindAsync(client, session, session.Get(what));
                 if (found.Messages.Count == 0)
                 {
                     Warn(session, found);
-                    throw CommandFailure.Refused("nothing was recorded of it, or it is not kept any more", "what did not fail is recorded when the topic says so: see goqueue topic describe, tracing");
+                    throw CommandFailure.Refused(
+                        "no trace found: the message was not traced, or its trace is no longer retained",
+                        "successful messages are traced only if the topic's tracing setting samples them; see `goqueue topic describe`");
                 }
 
                 session.Results.Write(TraceTables.OfLives(found));
@@ -64,21 +73,32 @@ internal static class TraceCommands
 
     private static void AddSearch(CommandTree tree, Command trace)
     {
-        Option<string?> topic = OptionOf.Text("--topic", "Something happened in this topic.", "TOPIC");
-        Option<long?> partition = OptionOf.Whole("--partition", [], "And in this partition.", "NUMBER", 0, int.MaxValue);
-        Option<string?> key = OptionOf.Text("--key", "Key of the message, whole.", "KEY");
-        Option<string?> from = OptionOf.Text("--from", "Something happened then or later: RFC 3339, ms since 1970, or -1h.", "TIME");
-        Option<string?> to = OptionOf.Text("--to", "Something happened before.", "TIME");
-        Option<MessageStatus?> status = OptionOf.Choice<MessageStatus>("--status", [], "What became of it.", [.. Enum.GetValues<MessageStatus>().Select(static one => (TraceTables.Word(one), one))]);
-        Option<TimeSpan?> longer = OptionOf.Duration("--longer-than", "From the first recorded step to the last.");
+        Option<string?> topic = OptionOf.Text("--topic", "Match messages with an event in this topic.", "TOPIC");
+        Option<long?> partition = OptionOf.Whole(
+            "--partition", [], "Match messages with an event in this partition of the topic.", "NUMBER", 0, int.MaxValue);
+        Option<string?> key = OptionOf.Text("--key", "Match messages with exactly this key.", "KEY");
+        Option<string?> from = OptionOf.Text(
+            "--from", "Match messages with an event at or after this time: RFC 3339, Unix milliseconds, or relative (-1h).", "TIME");
+        Option<string?> to = OptionOf.Text("--to", "Match messages with an event before this time.", "TIME");
+        Option<MessageStatus?> status = OptionOf.Choice<MessageStatus>(
+            "--status",
+            [],
+            "Match messages with this status.",
+            [.. Enum.GetValues<MessageStatus>().Select(static one => (TraceTables.Word(one), one))]);
+        Option<TimeSpan?> longer = OptionOf.Duration(
+            "--longer-than", "Match messages whose first and last events are further apart than this.");
         Option<long?> max = Max();
         tree.Add(
             trace,
-            new Command("search", "List recorded messages by topic, key, time, status and duration.") { topic, partition, key, from, to, status, longer, max },
+            new Command("search", "Search message traces by topic, key, time, status and duration.")
+            {
+                topic, partition, key, from, to, status, longer, max,
+            },
             new CommandText(
-                "Everything that is given has to hold. The newest come first.",
-                ("goqueue trace search --topic orders --status dead-lettered --from -1h", "what was given up in the last hour"),
-                ("goqueue trace search --key customer-17", "all recorded messages with this key")),
+                "A message must match all filters. Results are ordered newest first.",
+                ("goqueue trace search --topic orders --status dead-lettered --from -1h",
+                    "find the messages dead-lettered in the last hour"),
+                ("goqueue trace search --key customer-17", "find all traced messages with this key")),
             session => session.WithClientAsync(async client => Show(session, await client.Traces.SearchAsync(
                 new TraceSearch
                 {
@@ -96,11 +116,13 @@ internal static class TraceCommands
 
     private static void AddStats(CommandTree tree, Command trace) => tree.Add(
         trace,
-        new Command("stats", "Show what each node has recorded and dropped."),
-        new CommandText("Steps are dropped when too many wait to be written, and when the disk refuses them. They count since the node began."),
+        new Command("stats", "Show how many trace events each node has recorded and dropped."),
+        new CommandText(
+            "A node drops trace events when its write queue is full or a disk write fails. The counters reset when the node restarts."),
         session => session.WithClientAsync(async client =>
         {
-            ResultTable table = new ResultTable("NODE", "SIZE", "ROOM", "OLDEST", "RECORDED", "DROPPED").AlignRight("SIZE", "ROOM", "RECORDED", "DROPPED");
+            ResultTable table = new ResultTable("NODE", "SIZE", "MAX-SIZE", "OLDEST", "RECORDED", "DROPPED")
+                .AlignRight("SIZE", "MAX-SIZE", "RECORDED", "DROPPED");
             JsonArray nodes = [];
             foreach (TraceStatistics node in await client.Traces.DescribeAsync(session.Cancel))
             {
@@ -126,7 +148,8 @@ internal static class TraceCommands
         [var topic, var partition, var offset] when int.TryParse(partition, NumberStyles.None, CultureInfo.InvariantCulture, out int number)
             && long.TryParse(offset, NumberStyles.None, CultureInfo.InvariantCulture, out long place) =>
             await client.Traces.SearchAsync(new TraceSearch { Topic = topic, Partition = number, Offset = place, Limit = 1 }, session.Cancel),
-        _ => throw CommandFailure.Usage("it is not said which message", "give a trace id, or topic, partition and offset, such as orders 2 4711"),
+        _ => throw CommandFailure.Usage(
+            "no message specified", "specify a trace ID, or a topic, partition and offset such as orders 2 4711"),
     };
 
     private static ExitCode Show(Session session, TraceReport found)
@@ -140,7 +163,7 @@ internal static class TraceCommands
     {
         if (found.SilentNodes.Count > 0)
         {
-            session.Notices.Say($"{string.Join(", ", found.SilentNodes)} did not answer: what only they recorded is missing");
+            session.Notices.Say($"{string.Join(", ", found.SilentNodes)} did not respond; trace events recorded only there are missing");
         }
     }
 

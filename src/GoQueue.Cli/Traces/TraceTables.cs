@@ -14,7 +14,8 @@ internal static class TraceTables
 
     public static CommandResult OfMany(TraceReport found)
     {
-        ResultTable table = new ResultTable("LAST-STEP", "STATUS", "TOOK", "TOPIC", "PARTITION", "OFFSET", "KEY", "TRACE").AlignRight("TOOK", "PARTITION", "OFFSET");
+        ResultTable table = new ResultTable("LAST-EVENT", "STATUS", "DURATION", "TOPIC", "PARTITION", "OFFSET", "KEY", "TRACE")
+            .AlignRight("DURATION", "PARTITION", "OFFSET");
         foreach (RecordedMessage message in found.Messages)
         {
             table.Add(
@@ -31,12 +32,12 @@ internal static class TraceTables
     public static string Word<T>(T value)
         where T : struct, Enum => System.Text.Json.JsonNamingPolicy.KebabCaseLower.ConvertName(value.ToString());
 
-    private static ResultTable Facts(RecordedMessage message) => new ResultTable("MESSAGE", "STATUS", "TOOK", "KEY", "TRACE").Add(
+    private static ResultTable Facts(RecordedMessage message) => new ResultTable("MESSAGE", "STATUS", "DURATION", "KEY", "TRACE").Add(
         Place(message.Topic, message.Partition, message.Offset), Word(message.Status), DurationText.Format(message.Duration), message.Key ?? "-", message.TraceId);
 
     private static ResultTable Timeline(RecordedMessage message)
     {
-        ResultTable table = new ResultTable("TIME", "AFTER", string.Empty, "STEP", "WHERE", "WHO", "WHY").AlignRight("AFTER");
+        ResultTable table = new ResultTable("TIME", "ELAPSED", string.Empty, "EVENT", "MESSAGE", "ACTOR", "DETAILS").AlignRight("ELAPSED");
         DateTimeOffset first = message.Steps[0].Time;
         DateTimeOffset before = first;
         foreach (RecordedStep step in message.Steps)

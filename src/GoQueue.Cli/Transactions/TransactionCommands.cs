@@ -14,12 +14,14 @@ internal static class TransactionCommands
     {
         Command txn = tree.AddGroup(
             null,
-            new Command("txn", "Transactions: what is open, what waits for it, and aborting it."),
-            new CommandText("Readers of committed messages stop at the first message of an open transaction. One that its client does not end is aborted after its time-out, a minute by default."));
+            new Command("txn", "List, inspect and abort open transactions."),
+            new CommandText(
+                "Read-committed consumers stop at the first message of an open transaction. The broker aborts a transaction that exceeds "
+                + "its timeout (default: one minute)."));
         tree.Add(
             txn,
-            new Command("list", "List open transactions, the oldest first."),
-            new CommandText("A transaction that is committing or aborting is decided; some partition does not show it yet."),
+            new Command("list", "List open transactions, oldest first."),
+            new CommandText("The outcome of a committing or aborting transaction is final, but some partitions have not applied it yet."),
             session => session.WithClientAsync(async client =>
             {
                 session.Results.Write(TransactionResult.OfMany(await client.Transactions.ListAsync(session.Cancel)));
@@ -29,17 +31,20 @@ internal static class TransactionCommands
         AddAbort(tree, txn);
     }
 
-    private static Argument<string> Id() => new("id") { Description = "The transactional id, as `goqueue txn list` shows it." };
+    private static Argument<string> Id() => new("id") { Description = "Transactional ID, as shown by `goqueue txn list`." };
 
     private static void AddDescribe(CommandTree tree, Command txn)
     {
         Argument<string> id = Id();
         tree.Add(
             txn,
-            new Command("describe", "Show a transaction with its partitions, how far they can be read, and how many messages wait behind that.") { id },
+            new Command("describe", "Show a transaction, its partitions, their last stable offsets and the number of blocked messages.")
+            {
+                id,
+            },
             new CommandText(
-                "The messages behind a partition's readable end may wait for another transaction, too: see `goqueue txn list`.",
-                ("goqueue txn describe billing-1", "who has it open, for how long, and what it holds up")),
+                "Messages after a partition's last stable offset can also be blocked by another transaction; see `goqueue txn list`.",
+                ("goqueue txn describe billing-1", "show the client and age of a transaction, and the messages that it blocks")),
             session => session.WithClientAsync(async client =>
             {
                 session.Results.Write(TransactionResult.OfOne(await client.Transactions.DescribeAsync(session.Get(id), session.Cancel)));
@@ -50,17 +55,19 @@ internal static class TransactionCommands
     private static void AddAbort(CommandTree tree, Command txn)
     {
         Argument<string> id = Id();
-        Command command = new("abort", "Abort an open transaction. Its client is told with its next call.") { id };
+        Command command = new("abort", "Abort an open transaction. Its client receives an error on its next request.") { id };
         PlanOptions plans = PlanOptions.Of(command);
         tree.Add(
             txn,
             command,
-            new CommandText("Nothing of it takes effect, and what waited for it can be read.", ("goqueue txn abort billing-1", "free the readers now instead of at its time-out")),
+            new CommandText(
+                "The transaction has no effect, and the messages that it blocked become readable.",
+                ("goqueue txn abort billing-1", "unblock consumers without waiting for the timeout")),
             session => session.WithClientAsync(async client =>
             {
                 if (!PlanOptions.Show(session, await client.Transactions.AbortAsync(plans.Ask(session, new TransactionsCancelRequest { TransactionalId = session.Get(id) }), session.Cancel)))
                 {
-                    session.Notices.Say($"the transaction of {session.Get(id)} is aborted");
+                    session.Notices.Say($"transaction {session.Get(id)} aborted");
                 }
 
                 return ExitCode.Ok;

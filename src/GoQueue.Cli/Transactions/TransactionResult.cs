@@ -27,7 +27,7 @@ internal static class TransactionResult
         ResultTable facts = new ResultTable("TRANSACTION", one.TransactionalId)
             .Add("state", Word(one.Stage))
             .Add("age", AgeOf(one))
-            .Add("time-out", DurationText.Format(one.Timeout))
+            .Add("timeout", DurationText.Format(one.Timeout))
             .Add("client", Host(one))
             .Add("producer", $"{one.ProducerId}/{one.Epoch}")
             .Add("last used", InstantText.Format(one.LastUsed.ToUnixTimeMilliseconds()));
@@ -36,7 +36,8 @@ internal static class TransactionResult
             return new CommandResult(ToJson(one), facts);
         }
 
-        ResultTable partitions = new ResultTable("TOPIC", "PARTITION", "READABLE-TO", "WAITING").AlignRight("PARTITION", "READABLE-TO", "WAITING");
+        ResultTable partitions = new ResultTable("TOPIC", "PARTITION", "LAST-STABLE", "BLOCKED")
+            .AlignRight("PARTITION", "LAST-STABLE", "BLOCKED");
         foreach (TransactionPartitionState partition in one.Partitions)
         {
             partitions.Add(partition.Topic, Text(partition.Partition), partition.ReadableTo is { } end ? Text(end) : "-", partition.MessagesBehind is { } behind ? Text(behind) : "-");

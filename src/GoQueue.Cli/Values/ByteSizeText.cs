@@ -5,7 +5,9 @@ namespace GoQueue.Cli.Values;
 /// <summary>Byte counts as people write them: <c>1024</c>, <c>64KiB</c>, <c>1GiB</c>, <c>1.5MB</c>. A single letter (<c>64M</c>) is binary.</summary>
 internal static class ByteSizeText
 {
-    public const string Expected = "a number of bytes, with B, KiB, MiB, GiB, TiB (powers of 1024) or kB, MB, GB, TB (powers of 1000) if you like, for example 64MiB";
+    public const string Expected =
+        "a number of bytes with an optional unit: B, KiB, MiB, GiB, TiB (powers of 1024) or kB, MB, GB, TB (powers of 1000), for example "
+            + "64MiB";
 
     private static readonly (string Suffix, decimal Bytes)[] Units =
     [

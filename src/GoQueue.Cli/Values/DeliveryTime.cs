@@ -15,7 +15,7 @@ internal static class DeliveryTime
         int clock = text.IndexOf(':', StringComparison.Ordinal);
         if (clock > 0 && text.AsSpan(clock).IndexOfAny("Zz+-") < 0)
         {
-            throw CommandFailure.Usage($"'{text}' is a local time without a zone", "end it with Z for UTC, or with an offset such as +01:00");
+            throw CommandFailure.Usage($"'{text}' has no time zone", "append Z for UTC, or an offset such as +01:00");
         }
 
         return text.Contains(LeapSecond, StringComparison.Ordinal)

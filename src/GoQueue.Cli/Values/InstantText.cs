@@ -5,7 +5,8 @@ namespace GoQueue.Cli.Values;
 /// <summary>Instants on the command line: RFC 3339, milliseconds since 1970, or relative to now (<c>-1h</c>, <c>now</c>).</summary>
 internal static class InstantText
 {
-    public const string Expected = "a time such as 2026-01-31T12:00:00Z, milliseconds since 1970 (13 digits), now, or relative to now like -1h";
+    public const string Expected =
+        "a time such as 2026-01-31T12:00:00Z, Unix milliseconds (13 digits), now, or a relative time such as -1h";
 
     // 9999-12-31T23:59:59.999Z; later instants have no RFC 3339 form.
     private const long LastMillis = 253_402_300_799_999;

@@ -5,7 +5,7 @@ namespace GoQueue.Cli.Values;
 /// <summary>Addresses of nodes of one cluster, separated by commas; at least one. One that answers is enough.</summary>
 internal sealed class ServerAddresses
 {
-    public const string Expected = ServerAddress.Expected + "; several nodes of one cluster are separated by commas";
+    public const string Expected = ServerAddress.Expected + "; separate several nodes of one cluster with commas";
 
     public static readonly ServerAddresses Default = new([ServerAddress.Default]);
 

@@ -10,14 +10,16 @@ public sealed class ConfigTests(RunningBroker broker) : IClassFixture<RunningBro
     {
         CommandOutcome set = await broker.RunAsync("config", "set", "maintenance.scrub-interval=8d", "replication.max-lag=11s");
         Assert.Equal((0, string.Empty), (set.Code, set.Text));
-        Assert.Contains("maintenance.scrub-interval is 8d", set.Error, StringComparison.Ordinal);
+        Assert.Contains("maintenance.scrub-interval is now 8d", set.Error, StringComparison.Ordinal);
         Assert.Equal("8d\n", (await broker.RunAsync("config", "get", "maintenance.scrub-interval")).Text);
 
         CommandOutcome own = await broker.RunAsync("config", "set", "maintenance.scrub-interval=9d", "--node", "node-1");
         Assert.True(own.Code == 0, own.Error);
         string explained = (await broker.RunAsync("config", "describe", "maintenance.scrub-interval")).Text;
-        Assert.Matches(@"node-1 +node +9d +- +in force\n *node-1 +cluster +8d +- +overruled\n *node-1 +default +7d +- +overruled", explained);
-        Assert.Matches(@"maintenance\.scrub-interval +9d +node +now +all\n", (await broker.RunAsync("config", "describe", "--changed")).Text);
+        Assert.Matches(
+            @"node-1 +node +9d +- +effective\n *node-1 +cluster +8d +- +overridden\n *node-1 +default +7d +- +overridden", explained);
+        Assert.Matches(
+            @"maintenance\.scrub-interval +9d +node +dynamic +all\n", (await broker.RunAsync("config", "describe", "--changed")).Text);
 
         Assert.Equal(0, (await broker.RunAsync("config", "unset", "maintenance.scrub-interval", "--node", "node-1")).Code);
         Assert.Equal(0, (await broker.RunAsync("config", "unset", "maintenance.scrub-interval", "replication.max-lag")).Code);

@@ -41,7 +41,7 @@ public sealed class DebugTests(RunningBroker broker) : IClassFixture<RunningBrok
 
         CommandOutcome again = await broker.RunAsync("debug", "bundle", "--file", path);
         Assert.Equal(1, again.Code);
-        Assert.Contains("exists already", again.Error, StringComparison.Ordinal);
+        Assert.Contains("already exists", again.Error, StringComparison.Ordinal);
         Assert.Equal([path], Directory.GetFiles(folder.Path));
     }
 

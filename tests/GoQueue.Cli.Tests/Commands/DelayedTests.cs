@@ -34,7 +34,7 @@ public sealed class DelayedTests(RunningBroker broker) : IClassFixture<RunningBr
         {
             CommandOutcome refused = await broker.RunAsync(command);
             Assert.Equal(2, refused.Code);
-            Assert.Contains("without a zone", refused.Error, StringComparison.Ordinal);
+            Assert.Contains("has no time zone", refused.Error, StringComparison.Ordinal);
         }
 
         Assert.Equal(0, (await broker.RunAsync("produce", topic, "-m", "x", "--deliver-at", "2098-12-31T23:59:60Z")).Code);

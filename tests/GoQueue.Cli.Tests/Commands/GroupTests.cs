@@ -143,10 +143,17 @@ public sealed class GroupTests(RunningBroker broker) : IClassFixture<RunningBrok
         Assert.Equal(("readable", "dead-lettered"), (story.GetProperty("log").GetProperty("state").GetString(), story.GetProperty("groups")[0].GetProperty("state").GetString()));
         Assert.Equal("settled", JsonDocument.Parse((await broker.RunAsync("message", "explain", topic, "0", "0", "-o", "json")).Output).RootElement.GetProperty("groups")[0].GetProperty("state").GetString());
 
-        Assert.StartsWith("0 sent again, 1 left", (await broker.RunAsync("dlq", "redrive", topic, "--reason", "something else")).Error, StringComparison.Ordinal);
-        Assert.StartsWith("1 sent again", (await broker.RunAsync("dlq", "redrive", topic, "--reason", "NUMBER")).Error, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "0 redriven, 1 skipped",
+            (await broker.RunAsync("dlq", "redrive", topic, "--reason", "something else")).Error,
+            StringComparison.Ordinal);
+        Assert.StartsWith(
+            "1 redriven", (await broker.RunAsync("dlq", "redrive", topic, "--reason", "NUMBER")).Error, StringComparison.Ordinal);
         await RejectAsync(topic, "no number");
-        Assert.Contains("too often", (await broker.RunAsync("dlq", "redrive", topic, "--max-redrives", "1")).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "redrive limit reached",
+            (await broker.RunAsync("dlq", "redrive", topic, "--max-redrives", "1")).Error,
+            StringComparison.Ordinal);
         JsonElement letters = JsonDocument.Parse((await broker.RunAsync("dlq", "list", "-o", "json")).Output).RootElement;
         Assert.Equal(1, letters.EnumerateArray().Single(one => one.GetProperty("topic").GetString() == topic + ".dlq").GetProperty("deadLetters").GetInt64());
 

@@ -14,27 +14,27 @@ public sealed class RefusalTests(RunningBroker broker) : IClassFixture<RunningBr
     [InlineData(1, "INVALID_TOPIC_NAME", "topic", "create", "a/b")]
     [InlineData(1, "INVALID_CONFIGURATION", "topic", "create", "short", "--retention", "1ms")]
     [InlineData(2, "nothing to change", "topic", "alter", "no-such-topic")]
-    [InlineData(2, "wrong --format", "consume", "x", "--format", "%z")]
-    [InlineData(2, "do not go together", "consume", "x", "--offset", "1", "--from-beginning")]
-    [InlineData(2, "do not go together", "consume", "x", "--format", "%v", "-o", "json")]
-    [InlineData(2, "is not a time", "consume", "x", "--from-time", "soon")]
-    [InlineData(2, "is not an offset", "consume", "x", "--offset", "first")]
-    [InlineData(2, "not the number of a partition", "consume", "x", "-p", "one")]
-    [InlineData(2, "do not go together", "produce", "x", "-m", "a", "--file", "b")]
+    [InlineData(2, "invalid --format", "consume", "x", "--format", "%z")]
+    [InlineData(2, "cannot be combined with", "consume", "x", "--offset", "1", "--from-beginning")]
+    [InlineData(2, "cannot be combined with", "consume", "x", "--format", "%v", "-o", "json")]
+    [InlineData(2, "is not a valid time", "consume", "x", "--from-time", "soon")]
+    [InlineData(2, "is not a valid offset", "consume", "x", "--offset", "first")]
+    [InlineData(2, "not a valid partition number", "consume", "x", "-p", "one")]
+    [InlineData(2, "cannot be combined with", "produce", "x", "-m", "a", "--file", "b")]
     [InlineData(2, "NAME=VALUE", "produce", "x", "-m", "a", "--header", "b")]
     [InlineData(2, "--lines needs --file", "produce", "x", "--lines")]
     [InlineData(2, "deletes nothing", "produce", "x", "-m", "a", "--tombstone")]
     [InlineData(2, "the name of a text encoding", "produce", "x", "--encoding", "utf-9")]
-    [InlineData(2, "--raw and --encoding do not go together", "produce", "x", "--raw", "--encoding", "latin1")]
-    [InlineData(2, "--key and --input do not go together", "produce", "x", "--input", "json", "--key", "k")]
+    [InlineData(2, "--raw cannot be combined with --encoding", "produce", "x", "--raw", "--encoding", "latin1")]
+    [InlineData(2, "--key cannot be combined with --input", "produce", "x", "--input", "json", "--key", "k")]
     [InlineData(2, "--key-column needs --input csv", "produce", "x", "--key-column", "sku")]
-    [InlineData(1, "it is a folder", "produce", "x", "--file", "/")]
+    [InlineData(1, "it is a directory", "produce", "x", "--file", "/")]
     [InlineData(2, "a number with a unit", "produce", "x", "-m", "a", "--ttl", "5")]
     [InlineData(2, "expected one of none, leader, all", "produce", "x", "-m", "a", "--acks", "most")]
     [InlineData(2, "from 1 to 10000", "topic", "create", "x", "--partitions", "0")]
-    [InlineData(2, "known keys", "topic", "create", "x", "--config", "replicas=3")]
-    [InlineData(2, "is not possible", "bench", "produce", "--size", "10")]
-    [InlineData(2, "--existing needs --topic", "bench", "consume", "--existing")]
+    [InlineData(2, "valid keys", "topic", "create", "x", "--config", "replicas=3")]
+    [InlineData(2, "is out of range", "bench", "produce", "--size", "10")]
+    [InlineData(2, "--existing requires --topic", "bench", "consume", "--existing")]
     [InlineData(1, "cannot read", "produce", "x", "--file", "/no/such/file")]
     public async Task A_refusal_has_its_exit_code_and_says_what_to_do(int code, string expected, params string[] arguments)
     {
@@ -52,7 +52,8 @@ public sealed class RefusalTests(RunningBroker broker) : IClassFixture<RunningBr
 
         Assert.Equal(3, outcome.Code);
         Assert.Contains("cannot connect to 127.0.0.1:1", outcome.Error, StringComparison.Ordinal);
-        Assert.Contains("next: start one with `goqueue dev`, or name another with --server", outcome.Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "next: start a broker with `goqueue dev`, or specify another address with --server", outcome.Error, StringComparison.Ordinal);
         Assert.Single(outcome.Error.Split('\n'), line => line.StartsWith("goqueue: ", StringComparison.Ordinal));
     }
 
@@ -62,8 +63,8 @@ public sealed class RefusalTests(RunningBroker broker) : IClassFixture<RunningBr
         CommandOutcome outcome = await GoQueueProcess.RunAsync("topic", "list", "--server", $"http://{broker.Http}/");
 
         Assert.Equal(3, outcome.Code);
-        Assert.Contains($"{broker.Http} answers, but not in gRPC", outcome.Error, StringComparison.Ordinal);
-        Assert.Contains("next: name the gRPC port with --server", outcome.Error, StringComparison.Ordinal);
+        Assert.Contains($"{broker.Http} responded, but not with gRPC", outcome.Error, StringComparison.Ordinal);
+        Assert.Contains("next: specify the gRPC port with --server", outcome.Error, StringComparison.Ordinal);
     }
 
     [Fact]

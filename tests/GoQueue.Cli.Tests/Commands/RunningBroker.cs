@@ -34,7 +34,9 @@ public sealed class RunningBroker : IAsyncLifetime
         dev.Dispose();
 
         // A slow machine may also be told that the server is still starting.
-        Assert.True(outcome.Code == 0 && outcome.Error.EndsWith("stopped; the data is deleted\n", StringComparison.Ordinal), $"exit code {outcome.Code}: {outcome.Error}");
+        Assert.True(
+            outcome.Code == 0 && outcome.Error.EndsWith("stopped; the data was deleted\n", StringComparison.Ordinal),
+            $"exit code {outcome.Code}: {outcome.Error}");
     }
 
     internal Task<CommandOutcome> RunAsync(params string[] arguments) => RunWithInputAsync([], arguments);

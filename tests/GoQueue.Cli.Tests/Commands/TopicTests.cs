@@ -27,7 +27,7 @@ public sealed class TopicTests(RunningBroker broker) : IClassFixture<RunningBrok
         Assert.Contains("PRECONDITION_FAILED", stale.Error, StringComparison.Ordinal);
 
         Assert.Contains(name, (await broker.RunAsync("topic", "list")).Text, StringComparison.Ordinal);
-        Assert.Contains("for ever", (await broker.RunAsync("topic", "describe", name)).Text, StringComparison.Ordinal);
+        Assert.Contains("unlimited", (await broker.RunAsync("topic", "describe", name)).Text, StringComparison.Ordinal);
         Assert.Equal(1, (await broker.RunAsync("topic", "create", name)).Code);
         Assert.Equal(0, (await broker.RunAsync("topic", "create", name, "--if-not-exists")).Code);
         Assert.Equal(0, (await broker.RunAsync("topic", "delete", name)).Code);

@@ -31,7 +31,7 @@ public sealed class TraceTests(RunningBroker broker) : IClassFixture<RunningBrok
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");
 
-        Assert.Contains("nothing was recorded", (await broker.RunAsync("trace", "get", topic, "0", "7")).Error, StringComparison.Ordinal);
+        Assert.Contains("no trace found", (await broker.RunAsync("trace", "get", topic, "0", "7")).Error, StringComparison.Ordinal);
         Assert.Equal(2, (await broker.RunAsync("trace", "get", topic, "0")).Code);
         Assert.Equal(1, (await broker.RunAsync("trace", "get", "nonsense")).Code);
     }

@@ -22,7 +22,7 @@ public sealed class TransactionTests(RunningBroker broker) : IClassFixture<Runni
         Assert.Contains(topic, (await broker.RunAsync("txn", "list")).Text, StringComparison.Ordinal);
         JsonElement described = JsonDocument.Parse((await broker.RunAsync("txn", "describe", topic, "-o", "json")).Output).RootElement;
         Assert.Equal(("ongoing", 2), (described.GetProperty("state").GetString(), described.GetProperty("partitions")[0].GetProperty("messagesBehind").GetInt64()));
-        Assert.Contains("READABLE-TO", (await broker.RunAsync("txn", "describe", topic)).Text, StringComparison.Ordinal);
+        Assert.Contains("LAST-STABLE", (await broker.RunAsync("txn", "describe", topic)).Text, StringComparison.Ordinal);
 
         Assert.Equal(0, (await broker.RunAsync("txn", "abort", topic)).Code);
 

@@ -48,12 +48,12 @@ public sealed class ContextCommandTests : IDisposable
     }
 
     [Theory]
-    [InlineData(1, "no context is named x", "context", "use", "x")]
-    [InlineData(1, "no context is named x", "context", "delete", "x")]
-    [InlineData(2, "needs an address", "context", "set", "x")]
-    [InlineData(2, "is not an address", "context", "set", "x", "--server", "ftp://x")]
-    [InlineData(2, "is not an address", "context", "set", "x", "--server", "a:1,,b:1")]
-    [InlineData(2, "is not a name", "context", "set", "a/b", "--server", "x:1")]
+    [InlineData(1, "context x not found", "context", "use", "x")]
+    [InlineData(1, "context x not found", "context", "delete", "x")]
+    [InlineData(2, "requires a server address", "context", "set", "x")]
+    [InlineData(2, "is not a valid address", "context", "set", "x", "--server", "ftp://x")]
+    [InlineData(2, "is not a valid address", "context", "set", "x", "--server", "a:1,,b:1")]
+    [InlineData(2, "is not a valid context name", "context", "set", "a/b", "--server", "x:1")]
     [InlineData(2, "required argument 'name' missing", "context", "use")]
     public async Task A_refusal_has_its_code_and_says_what_to_do(int code, string what, params string[] arguments)
     {

@@ -64,7 +64,7 @@ public sealed class ContextFileTests : IDisposable
     [InlineData("curent-context: a\n", "unknown key curent-context")]
     [InlineData("- a\n", "expected 'key: value'")]
     [InlineData("contexts: [\n", "line")]
-    [InlineData("contexts:\n- name: a\n  server: [x]\n", "server is not a plain text")]
+    [InlineData("contexts:\n- name: a\n  server: [x]\n", "server must be a string")]
     public void A_mistake_in_the_file_is_a_usage_error_that_names_it(string text, string expected)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(FilePath)!);

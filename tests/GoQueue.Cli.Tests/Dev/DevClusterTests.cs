@@ -87,13 +87,13 @@ public sealed class DevClusterTests : IDisposable
             "1ms");
         await RunningAsync(dev);
         await File.WriteAllTextAsync(go, string.Empty);
-        await Eventually.TrueAsync(() => dev.ErrorSoFar.Contains("node n2 is back", StringComparison.Ordinal), "the node came back");
+        await Eventually.TrueAsync(() => dev.ErrorSoFar.Contains("node n2 restarted", StringComparison.Ordinal), "the node came back");
         dev.Interrupt();
 
         CommandOutcome outcome = await dev.EndAsync();
         Assert.Equal(0, outcome.Code);
         Assert.Contains("the disk is gone", outcome.Error, StringComparison.Ordinal);
-        Assert.Matches(@"node n2 is gone \(process \d+\); the others go on, and it is started again in 1ms", outcome.Error);
+        Assert.Matches(@"node n2 exited \(process \d+\); the other nodes keep running, and it restarts in 1ms", outcome.Error);
         Assert.Equal([1, 2, 1], new[] { "n1", "n2", "n3" }.Select(node => File.ReadAllLines(Path.Combine(folder.Path, node)).Length));
         Assert.Contains("--http-port 18080 --grpc-port 19000 --metrics-port 19090", File.ReadAllLines(Path.Combine(folder.Path, "n2"))[1], StringComparison.Ordinal);
     }
@@ -144,7 +144,8 @@ public sealed class DevClusterTests : IDisposable
 
     private static int Count(GoQueueProcess dev) => dev.ErrorSoFar.Split("stubborn").Length - 1;
 
-    private static Task RunningAsync(GoQueueProcess dev) => Eventually.TrueAsync(() => dev.OutputSoFar.Contains("A cluster of 3 is running", StringComparison.Ordinal), "dev said that it runs");
+    private static Task RunningAsync(GoQueueProcess dev) => Eventually.TrueAsync(
+        () => dev.OutputSoFar.Contains("A cluster of 3 nodes is running", StringComparison.Ordinal), "dev said that it runs");
 
     private GoQueueProcess Start(string script, params string[] arguments)
     {

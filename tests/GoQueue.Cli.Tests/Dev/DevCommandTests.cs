@@ -138,7 +138,7 @@ public sealed class DevCommandTests : IDisposable
         CommandOutcome outcome = await GoQueueProcess.WithServer(Script(Ready)).RunAsync("dev", "--data", folder.Path, "--http-port", port);
 
         Assert.Equal(1, outcome.Code);
-        Assert.Contains($"port {port} for HTTP is taken", outcome.Error, StringComparison.Ordinal);
+        Assert.Contains($"port {port} for HTTP is in use", outcome.Error, StringComparison.Ordinal);
         Assert.Contains("--http-port 0", outcome.Error, StringComparison.Ordinal);
     }
 

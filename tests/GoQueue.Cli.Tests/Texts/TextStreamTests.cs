@@ -57,7 +57,7 @@ public sealed class TextStreamTests
     {
         CommandFailure failure = await Assert.ThrowsAsync<CommandFailure>(() => ReadAsync(new MemoryStream([.. "tea\nmilk\ncaf"u8, 0xE9, (byte)'\n'])));
 
-        Assert.Equal("names.txt, line 3 is not text in utf-8 (0xE9)", failure.Message);
+        Assert.Equal("names.txt, line 3 is not valid utf-8 (0xE9)", failure.Message);
         Assert.Contains("--encoding windows-1252", failure.Next, StringComparison.Ordinal);
     }
 

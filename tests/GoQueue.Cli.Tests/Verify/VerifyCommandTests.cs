@@ -12,7 +12,7 @@ public sealed class VerifyCommandTests : IDisposable
         CommandOutcome outcome = await cli.RunAsync("verify", "--faults", "kill-one");
 
         Assert.Equal(1, outcome.Code);
-        Assert.Contains("goqueue-chaos is not beside goqueue", outcome.Error, StringComparison.Ordinal);
+        Assert.Contains("goqueue-chaos was not found next to goqueue", outcome.Error, StringComparison.Ordinal);
         Assert.Contains("make build", outcome.Error, StringComparison.Ordinal);
     }
 
