@@ -75,8 +75,10 @@ export async function send(path: string, options: CallOptions = {}): Promise<Res
     throw new Failure({
       status: 0,
       code: 'NO_ANSWER',
-      title: 'The node does not answer.',
-      detail: giveUp.signal.aborted ? `No answer within ${(options.patience ?? usualPatience) / 1000} s.` : 'The connection failed: the node may be stopped, or the network is down.',
+      title: 'The node is not responding.',
+      detail: giveUp.signal.aborted
+        ? `No response within ${(options.patience ?? usualPatience) / 1000} s.`
+        : 'The connection failed. The node may be stopped or unreachable.',
       retriable: true,
     });
   } finally {
@@ -92,7 +94,13 @@ async function problemOf(response: Response): Promise<Problem> {
   } catch {
     // told below
   }
-  return { status: response.status, code: `HTTP_${response.status}`, title: 'Unexpected answer.', detail: `The answer has status ${response.status} and is not from the node: look at the proxy in between.`, retriable: response.status >= 500 };
+  return {
+    status: response.status,
+    code: `HTTP_${response.status}`,
+    title: 'Unexpected response.',
+    detail: `The response (status ${response.status}) did not come from the node. Check any proxy in front of it.`,
+    retriable: response.status >= 500,
+  };
 }
 
 /** Saves what is at an address as a file. A link alone would not say who is asking. */

@@ -57,31 +57,46 @@ function Shell({ session, leave }: { session: Session; leave: () => void }) {
   }, [where]);
   return (
     <>
-      <a class="skip" href="#main" onClick={(event) => { event.preventDefault(); main.current?.focus(); }}>Skip to the content</a>
+      <a class="skip" href="#main" onClick={(event) => { event.preventDefault(); main.current?.focus(); }}>Skip to content</a>
       <header class="bar">
         <button type="button" class="quiet menu" aria-expanded={isOpen} aria-controls="places" aria-label="Menu" onClick={() => setOpen(!isOpen)}><Icon of="menu" /></button>
         <a class="brand" href={link([])}><img src="./icon.svg" alt="" width="22" height="22" />GoQueue</a>
         <span class="node">{session.node}</span>
-        {session.console === 'read' && <span class="badge" title="An administrator can set console.mode to write.">Read only</span>}
+        {session.console === 'read' && <span class="badge" title="To allow changes, an administrator must set console.mode to write.">
+          Read-only
+        </span>}
         <span class="room" />
         <button type="button" class="quiet" aria-pressed={settings.isPaused} onClick={() => change({ isPaused: !settings.isPaused })}>{settings.isPaused ? 'Paused' : 'Live'}</button>
-        <button type="button" class="quiet" title="The clock of all times" onClick={() => change({ clock: settings.clock === 'utc' ? 'local' : 'utc' })}>{zone()}</button>
-        <select aria-label="Colours" value={settings.theme} onChange={(event) => change({ theme: event.currentTarget.value as typeof settings.theme })}>
-          <option value="system">Colours: system</option>
-          <option value="light">Colours: light</option>
-          <option value="dark">Colours: dark</option>
+        <button
+          type="button"
+          class="quiet"
+          title="Switch between local time and UTC"
+          onClick={() => change({ clock: settings.clock === 'utc' ? 'local' : 'utc' })}
+        >
+          {zone()}
+        </button>
+        <select
+          aria-label="Theme"
+          value={settings.theme}
+          onChange={(event) => change({ theme: event.currentTarget.value as typeof settings.theme })}
+        >
+          <option value="system">Theme: system</option>
+          <option value="light">Theme: light</option>
+          <option value="dark">Theme: dark</option>
         </select>
-        {session.user && <button type="button" class="quiet" onClick={leave}>Sign out {visible(session.user)}{session.tenant && ` of ${session.tenant}`}</button>}
+        {session.user && <button type="button" class="quiet" onClick={leave}>
+          Sign out {visible(session.user)}{session.tenant && ` (${session.tenant})`}
+        </button>}
       </header>
       <nav id="places" class={isOpen ? 'places open' : 'places'} aria-label="Console">
         {shown.map(([path, name]) => (
           <a href={link([path])} aria-current={place === path ? 'page' : undefined} key={path}><Icon of={path} />{name}</a>
         ))}
-        <button type="button" class="quiet" onClick={() => setHelping(true)}>Keys <kbd>?</kbd></button>
+        <button type="button" class="quiet" onClick={() => setHelping(true)}>Keyboard shortcuts <kbd>?</kbd></button>
       </nav>
       <main id="main" ref={main} tabIndex={-1}>{screenOf(place, route, session)}</main>
       {isHelping && (
-        <Dialog title="Keys" close={() => setHelping(false)}>
+        <Dialog title="Keyboard shortcuts" close={() => setHelping(false)}>
           <dl class="keys">{help.map(([key, does]) => <div key={key}><dt><kbd>{key}</kbd></dt><dd>{does}</dd></div>)}</dl>
           <form method="dialog"><button class="main">Close</button></form>
         </Dialog>
@@ -122,6 +137,9 @@ function screenOf(place: string, route: Route, session: Session): ComponentChild
     case 'topics':
       return route.path[1] ? <TopicScreen key={route.path[1]} name={route.path[1]} route={route} session={session} /> : <TopicsScreen route={route} session={session} />;
     default:
-      return <><h1 tabIndex={-1}>Nothing here</h1><Empty title="This address leads nowhere."><p><a href={link(['health'])}>To the health of the cluster</a></p></Empty></>;
+      return <>
+        <h1 tabIndex={-1}>Page not found</h1>
+        <Empty title="There is no page at this address."><p><a href={link(['health'])}>Go to cluster health</a></p></Empty>
+      </>;
   }
 }

@@ -5,7 +5,10 @@ import { changed, link, read } from './route';
 
 test('sizes and times in the units that people use', () => {
   assert.deepEqual([0, 1023, 1536, 5 << 20, 250 << 20].map(bytes), ['0 B', '1023 B', '1.5 KiB', '5.0 MiB', '250 MiB']);
-  assert.deepEqual([5, 61_000, 3_600_000, 90_061_000, 604_800_000, -1].map(duration), ['5 ms', '1 min 1 s', '1 h', '1 d 1 h', '7 d', 'for ever']);
+  assert.deepEqual(
+    [5, 61_000, 3_600_000, 90_061_000, 604_800_000, -1].map(duration),
+    ['5 ms', '1 min 1 s', '1 h', '1 d 1 h', '7 d', 'unlimited'],
+  );
 });
 
 test('what has no shape can be seen, and turns nothing around', () => {

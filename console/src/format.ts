@@ -19,7 +19,7 @@ export function bytes(value: number): string {
 
 /** In its two largest units: 1 h 5 min. */
 export function duration(millis: number): string {
-  if (millis < 0) return 'for ever';
+  if (millis < 0) return 'unlimited';
   if (millis < 1000) return `${Math.round(millis)} ms`;
   const units: [string, number][] = [['d', 86_400], ['h', 3600], ['min', 60], ['s', 1]];
   let rest = Math.round(millis / 1000);

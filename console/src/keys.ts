@@ -5,7 +5,7 @@ export const places: Record<string, [string, string]> = {
   h: ['health', 'Health'],
   f: ['find', 'Find a message'],
   t: ['topics', 'Topics'],
-  q: ['groups', 'Groups and queues'],
+  q: ['groups', 'Consumer groups'],
   d: ['letters', 'Dead letters'],
   s: ['schedules', 'Schedules'],
   x: ['transactions', 'Transactions'],
@@ -13,17 +13,17 @@ export const places: Record<string, [string, string]> = {
   c: ['cluster', 'Cluster'],
   p: ['capacity', 'Capacity and tenants'],
   k: ['keys', 'API keys'],
-  a: ['audit', 'Audit'],
+  a: ['audit', 'Audit log'],
 };
 
 /** What keys do, for the list behind ?. No key changes anything. */
 export const help: [string, string][] = [
-  ['/', 'to the search of the page'],
+  ['/', 'Focus the search field'],
   ...Object.entries(places).map(([key, [, name]]): [string, string] => [`g ${key}`, name]),
-  ['j, k', 'next and previous row'],
-  ['Enter', 'open the row'],
-  ['Esc', 'back to the list'],
-  ['?', 'this list'],
+  ['j, k', 'Next or previous row'],
+  ['Enter', 'Open the selected row'],
+  ['Esc', 'Back to the list'],
+  ['?', 'Show keyboard shortcuts'],
 ];
 
 /** Rows that can be gone to: those with a link or a button. */

@@ -58,5 +58,5 @@ export function useLive<T>(question: string, ask: (signal: AbortSignal) => Promi
 }
 
 function unexpected(mistake: unknown): Failure {
-  return new Failure({ status: 0, code: 'CONSOLE', title: 'The console made a mistake.', detail: String(mistake), retriable: false });
+  return new Failure({ status: 0, code: 'CONSOLE', title: 'Unexpected console error.', detail: String(mistake), retriable: false });
 }

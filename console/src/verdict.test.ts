@@ -14,21 +14,45 @@ const trace = (...events: ReturnType<typeof event>[]): Trace => ({ traceId: '', 
 
 test('one sentence for each end', () => {
   const cases: [MessageState, Trace | undefined, string][] = [
-    [state({ state: 'scheduled', deliverAt: at }), undefined, 'Waits for its time: due 2026-01-31 12:00:00.'],
-    [state({ state: 'beyond' }), undefined, 'Nothing is published at offset 7 yet: the partition ends at 42.'],
-    [state({ state: 'removed' }), undefined, 'Removed by retention or compaction: the partition begins at offset 5 now.'],
-    [state({ state: 'expired', expiredAt: at }), undefined, 'Expired unread 2026-01-31 12:00:00.'],
-    [state({}), undefined, 'Readable. No group has read here yet.'],
+    [state({ state: 'scheduled', deliverAt: at }), undefined, 'Delayed: due at 2026-01-31 12:00:00.'],
+    [state({ state: 'beyond' }), undefined, 'No message exists at offset 7 yet: the partition ends at 42.'],
+    [state({ state: 'removed' }), undefined, 'Removed by retention or compaction: the partition now starts at offset 5.'],
+    [state({ state: 'expired', expiredAt: at }), undefined, 'Expired unread at 2026-01-31 12:00:00.'],
+    [state({}), undefined, 'Readable. No group has consumed this partition yet.'],
     [state({ groups: [group({ state: 'in-work', consumer: 'c7', attempt: 3, leaseMsLeft: 12_000 })] }), undefined, 'Leased to c7 of billing, 12 s left, attempt 3.'],
-    [state({ groups: [group({ state: 'done' })] }), trace(event('acked')), 'Acknowledged by billing 2026-01-31 12:00:00.'],
-    [state({ groups: [group({ state: 'done' })] }), undefined, 'billing is done with it: acknowledged, or left out by a reset.'],
-    [state({ groups: [group({ state: 'done' })] }), trace(event('nacked'), event('dead-lettered', { group: 'billing', reason: 'no stock' })), 'Dead letter of billing, because: no stock.'],
-    [state({ groups: [group({ state: 'done', skippedAt: at, skippedBy: 'ann' })] }), undefined, 'Skipped by ann’s offset reset of billing 2026-01-31 12:00:00.'],
-    [state({ groups: [group({ state: 'done', skippedAt: at }), group({ group: 'stock' })] }), undefined, 'Skipped by an offset reset of billing 2026-01-31 12:00:00. Waits for stock.'],
-    [state({ state: 'expired', expiredAt: at, groups: [group({ state: 'done', skippedAt: at })] }), undefined, 'Expired unread 2026-01-31 12:00:00.'],
-    [state({ state: 'aborted' }), undefined, 'Its transaction was aborted: no group gets it, and no reader of committed messages.'],
-    [state({ groups: [group({ paused: true })] }), undefined, 'Waits for billing, which is paused.'],
-    [state({ state: 'missing' }), trace(event('scheduled'), event('due', { offset: 9 }), event('acked', { offset: 9 })), 'Delivered 2026-01-31 12:00:00 as t/0/9.'],
+    [state({ groups: [group({ state: 'done' })] }), trace(event('acked')), 'Acknowledged by billing at 2026-01-31 12:00:00.'],
+    [state({ groups: [group({ state: 'done' })] }), undefined, 'billing has acknowledged it or skipped it by an offset reset.'],
+    [
+      state({ groups: [group({ state: 'done' })] }),
+      trace(event('nacked'), event('dead-lettered', { group: 'billing', reason: 'no stock' })),
+      'Dead-lettered by billing. Reason: no stock.',
+    ],
+    [
+      state({ groups: [group({ state: 'done', skippedAt: at, skippedBy: 'ann' })] }),
+      undefined,
+      'Skipped by ann’s offset reset of billing at 2026-01-31 12:00:00.',
+    ],
+    [
+      state({ groups: [group({ state: 'done', skippedAt: at }), group({ group: 'stock' })] }),
+      undefined,
+      'Skipped by an offset reset of billing at 2026-01-31 12:00:00. Waiting for delivery to stock.',
+    ],
+    [
+      state({ state: 'expired', expiredAt: at, groups: [group({ state: 'done', skippedAt: at })] }),
+      undefined,
+      'Expired unread at 2026-01-31 12:00:00.',
+    ],
+    [
+      state({ state: 'aborted' }),
+      undefined,
+      'Transaction aborted: consumer groups and read-committed consumers do not receive this message.',
+    ],
+    [state({ groups: [group({ paused: true })] }), undefined, 'Waiting for delivery to billing, which is paused.'],
+    [
+      state({ state: 'missing' }),
+      trace(event('scheduled'), event('due', { offset: 9 }), event('acked', { offset: 9 })),
+      'Delivered at 2026-01-31 12:00:00 as t/0/9.',
+    ],
   ];
   for (const [now, life, sentence] of cases) assert.equal(verdictOf(now, life, 7), sentence);
 });

@@ -6,23 +6,26 @@ export function verdictOf(state: MessageState, trace: Trace | undefined, offset:
   const last = trace?.events.at(-1);
   switch (state.state) {
     case 'scheduled':
-      return `Waits for its time: due ${time(state.deliverAt ?? 0)}.`;
+      return `Delayed: due at ${time(state.deliverAt ?? 0)}.`;
     case 'beyond':
-      return `Nothing is published at offset ${offset} yet: the partition ends at ${state.highWatermark}.`;
+      return `No message exists at offset ${offset} yet: the partition ends at ${state.highWatermark}.`;
     case 'undecided':
-      return 'Stored, and not shown yet: an open transaction in its partition has to end first.';
+      return 'Stored but not yet visible: an open transaction in this partition must end first.';
     case 'aborted':
-      return 'Its transaction was aborted: no group gets it, and no reader of committed messages.';
+      return 'Transaction aborted: consumer groups and read-committed consumers do not receive this message.';
     case 'removed':
-      return `Removed by retention or compaction: the partition begins at offset ${state.logStartOffset} now.${endOf(trace)}`;
+      return `Removed by retention or compaction: the partition now starts at offset ${state.logStartOffset}.${endOf(trace)}`;
     case 'expired': {
       const done = state.groups.filter(hasFinished);
-      return done.length === 0 ? `Expired unread ${time(state.expiredAt ?? 0)}.` : `Expired ${time(state.expiredAt ?? 0)}. Before that, ${names(done)} had finished with it.`;
+      return done.length === 0
+        ? `Expired unread at ${time(state.expiredAt ?? 0)}.`
+        : `Expired at ${time(state.expiredAt ?? 0)}. Before that, ${names(done)} had processed it.`;
     }
     case 'missing':
-      if (last?.step === 'cancelled') return `Cancelled ${time(last.timeMs)}${last.reason ? ` ${last.reason}` : ''}, before it was due.`;
-      if (last && (last.offset !== offset || last.topic !== trace?.topic)) return `Delivered ${time(trace?.events.find((event) => event.step === 'due')?.timeMs ?? last.timeMs)} as ${last.topic}/${last.partition}/${last.offset}.`;
-      return 'No message is here: a record of the broker’s own, or one that compaction removed.';
+      if (last?.step === 'cancelled') return `Cancelled at ${time(last.timeMs)}${last.reason ? ` ${last.reason}` : ''}, before it was due.`;
+      if (last && (last.offset !== offset || last.topic !== trace?.topic))
+        return `Delivered at ${time(trace?.events.find((event) => event.step === 'due')?.timeMs ?? last.timeMs)} as ${last.topic}/${last.partition}/${last.offset}.`;
+      return 'No message at this offset: it holds an internal record, or compaction removed the message.';
     default:
       return [...state.groups.filter((group) => group.skippedAt !== undefined).map(skip), readable(state.groups, trace)].filter(Boolean).join(' ');
   }
@@ -30,29 +33,34 @@ export function verdictOf(state: MessageState, trace: Trace | undefined, offset:
 
 const hasFinished = (group: MessageInGroup): boolean => group.state === 'done' && group.skippedAt === undefined;
 
-const skip = (group: MessageInGroup): string => `Skipped by ${group.skippedBy ? `${group.skippedBy}’s` : 'an'} offset reset of ${group.group} ${time(group.skippedAt ?? 0)}.`;
+const skip = (group: MessageInGroup): string =>
+  `Skipped by ${group.skippedBy ? `${group.skippedBy}’s` : 'an'} offset reset of ${group.group} at ${time(group.skippedAt ?? 0)}.`;
 
 /** For the groups that did not skip it; empty when there are only those. */
 function readable(groups: MessageInGroup[], trace: Trace | undefined): string {
   const working = groups.find((group) => group.state === 'in-work');
   if (working) return `Leased to ${working.consumer} of ${working.group}${working.leaseMsLeft === undefined ? '' : `, ${duration(working.leaseMsLeft)} left`}, attempt ${working.attempt}.`;
   const letter = lastOf(trace, ['dead-lettered', 'discarded', 'redriven']);
-  if (letter && letter.step !== 'redriven') return `${letter.step === 'discarded' ? 'Given up and kept nowhere' : 'Dead letter'}${letter.group ? ` of ${letter.group}` : ''}, because: ${letter.reason ?? 'no reason was given'}.`;
+  if (letter && letter.step !== 'redriven')
+    return `${letter.step === 'discarded' ? 'Discarded' : 'Dead-lettered'}${letter.group ? ` by ${letter.group}` : ''}. Reason: ${letter.reason ?? 'none given'}.`;
   const retrying = groups.find((group) => group.state === 'retrying');
-  if (retrying) return `Failed ${several(retrying.attempt ?? 1, 'time')} for ${retrying.group}; comes again ${retrying.retryAt && retrying.retryAt > Date.now() ? time(retrying.retryAt) : 'with the next request for messages'}.`;
+  if (retrying)
+    return `Failed ${several(retrying.attempt ?? 1, 'time')} for ${retrying.group}; redelivery ${retrying.retryAt && retrying.retryAt > Date.now() ? `at ${time(retrying.retryAt)}` : 'on the next poll'}.`;
   const waiting = groups.filter((group) => group.state === 'waiting');
-  if (waiting.length > 0) return `Waits for ${names(waiting)}${waiting.every((group) => group.paused) ? `, which ${waiting.length === 1 ? 'is' : 'are'} paused` : ''}.`;
+  if (waiting.length > 0)
+    return `Waiting for delivery to ${names(waiting)}${waiting.every((group) => group.paused) ? `, which ${waiting.length === 1 ? 'is' : 'are'} paused` : ''}.`;
   const done = groups.filter(hasFinished);
-  if (done.length === 0) return groups.some((group) => group.state === 'done') ? '' : 'Readable. No group has read here yet.';
+  if (done.length === 0) return groups.some((group) => group.state === 'done') ? '' : 'Readable. No group has consumed this partition yet.';
   const acked = lastOf(trace, ['acked']);
-  if (!letter && !acked) return `${names(done)} ${done.length === 1 ? 'is' : 'are'} done with it: acknowledged, or left out by a reset.`; // which only its recorded life would tell
-  return `${letter ? 'Sent again from the dead letters, and done' : 'Acknowledged'} by ${names(done)}${acked ? ` ${time(acked.timeMs)}` : ''}.`;
+  if (!letter && !acked)
+    return `${names(done)} ${done.length === 1 ? 'has' : 'have'} acknowledged it or skipped it by an offset reset.`; // which only its recorded life would tell
+  return `${letter ? 'Redriven and acknowledged' : 'Acknowledged'} by ${names(done)}${acked ? ` at ${time(acked.timeMs)}` : ''}.`;
 }
 
 /** What else is known of a message that is no more. */
 function endOf(trace: Trace | undefined): string {
   const last = lastOf(trace, ['acked', 'dead-lettered', 'discarded']);
-  return last ? ` Before that: ${last.step} ${time(last.timeMs)}${last.group ? ` by ${last.group}` : ''}.` : '';
+  return last ? ` Before that: ${last.step} at ${time(last.timeMs)}${last.group ? ` by ${last.group}` : ''}.` : '';
 }
 
 const lastOf = (trace: Trace | undefined, steps: string[]): TraceEvent | undefined => trace?.events.filter((event) => steps.includes(event.step)).at(-1);

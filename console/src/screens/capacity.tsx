@@ -14,19 +14,19 @@ type Limit = Exclude<keyof Quota, 'tenant' | 'user' | 'client' | 'used'>;
 
 /** Each limit with its name, what is used of it, and how that is written. */
 const limits: [Limit, string, keyof QuotaUse, (value: number) => string][] = [
-  ['publishBytesPerSecond', 'Published a second', 'publishedBytesPerSecond', bytes],
-  ['readBytesPerSecond', 'Read a second', 'readBytesPerSecond', bytes],
-  ['requestsPerSecond', 'Requests a second', 'requestsPerSecond', count],
+  ['publishBytesPerSecond', 'Publish bytes per second', 'publishedBytesPerSecond', bytes],
+  ['readBytesPerSecond', 'Read bytes per second', 'readBytesPerSecond', bytes],
+  ['requestsPerSecond', 'Requests per second', 'requestsPerSecond', count],
   ['maxConnections', 'Connections', 'connections', count],
   ['maxTopics', 'Topics', 'topics', count],
   ['maxPartitions', 'Partitions', 'partitions', count],
-  ['maxStoredBytes', 'Stored', 'storedBytes', bytes],
+  ['maxStoredBytes', 'Stored bytes', 'storedBytes', bytes],
   ['maxOpenTransactions', 'Open transactions', 'openTransactions', count],
   ['maxDelayedMessages', 'Delayed messages', 'delayedMessages', count],
 ];
 
 const oldest: Column<TopicStats> = { name: 'Oldest', cell: (topic) => (topic.oldestMs === null ? '–' : <Time at={topic.oldestMs} />), isExtra: true };
-const kept: Column<TopicStats> = { name: 'Kept for', cell: keptFor, isExtra: true };
+const kept: Column<TopicStats> = { name: 'Retention', cell: keptFor, isExtra: true };
 const created: Column<TopicStats> = { name: 'Created', cell: (topic) => <Time at={topic.createdMs} />, isExtra: true };
 
 export function CapacityScreen({ session }: { session: Session }) {
@@ -36,7 +36,12 @@ export function CapacityScreen({ session }: { session: Session }) {
       <Disk />
       <Ranking title="Largest topics" sort="size" more={[oldest, kept]} />
       <Ranking title="Busiest topics" sort="busy" more={[kept]} />
-      <Ranking title="Longest unused topics" sort="idle" more={[created]} hint="By the last message, or the last progress of a group. Readers without a group leave no trace." />
+      <Ranking
+        title="Least recently used topics"
+        sort="idle"
+        more={[created]}
+        hint="Based on the last message or the last progress of a consumer group. Reads without a group do not count."
+      />
       {session.admin && <Tenants session={session} />}
     </>
   );
@@ -54,9 +59,26 @@ function Disk() {
         return (
           <Facts
             facts={[
-              [`Disk of node ${rates.node}`, <><State mood={free < 0.1 ? 'bad' : free < 0.2 ? 'warn' : 'good'}>{bytes(rates.diskFreeBytes)} free</State> of {bytes(rates.diskBytes)}</>],
-              ['Written here', pace === undefined ? 'not known for a minute yet' : `${bytes(Math.round(pace * 86_400_000))} a day, as the last hour went`],
-              ['Full', pace ? `in ${duration(rates.diskFreeBytes / pace)} at the earliest: what retention removes comes back` : 'not as it goes now'],
+              [
+                `Disk on node ${rates.node}`,
+                <>
+                  <State mood={free < 0.1 ? 'bad' : free < 0.2 ? 'warn' : 'good'}>
+                    {bytes(rates.diskFreeBytes)} free
+                  </State> of {bytes(rates.diskBytes)}
+                </>,
+              ],
+              [
+                'Write rate',
+                pace === undefined
+                  ? 'available after one minute'
+                  : `${bytes(Math.round(pace * 86_400_000))} per day, based on the last hour`,
+              ],
+              [
+                'Disk full',
+                pace
+                  ? `in about ${duration(rates.diskFreeBytes / pace)}, not counting space freed by retention`
+                  : 'no estimate at the current write rate',
+              ],
             ]}
           />
         );
@@ -87,18 +109,31 @@ function Tenants({ session }: { session: Session }) {
               { name: 'Partitions', cell: (tenant) => count(tenant.partitionCount), isFigure: true },
               { name: 'Groups', cell: (tenant) => count(tenant.groupCount), isFigure: true, isExtra: true },
               { name: 'API keys', cell: (tenant) => count(tenant.keyCount), isFigure: true, isExtra: true },
-              ...(mayChange ? [{ name: 'Limits', cell: (tenant: Tenant) => <button type="button" onClick={() => setChanged(quotas.find((quota) => quota.tenant === tenant.name) ?? { tenant: tenant.name })}>Limit {tenant.name}</button> }] : []),
+              ...(mayChange
+                ? [
+                  {
+                    name: 'Quotas',
+                    cell: (tenant: Tenant) =>
+                      <button
+                        type="button"
+                        onClick={() => setChanged(quotas.find((quota) => quota.tenant === tenant.name) ?? { tenant: tenant.name })}
+                      >
+                        Set quotas for {tenant.name}
+                      </button>,
+                  },
+                ]
+                : []),
             ]}
           />
-          <h2>Limits</h2>
-          {quotas.length === 0 ? <Empty title="Nobody is limited." command="goqueue tenant set-quota acme --publish-rate 10MiB" /> : (
+          <h2>Quotas</h2>
+          {quotas.length === 0 ? <Empty title="No quotas are set." command="goqueue tenant set-quota acme --publish-rate 10MiB" /> : (
             <Table
-              label="Limits"
+              label="Quotas"
               rows={quotas.flatMap((quota) => limits.filter(([name]) => quota[name]).map((limit) => ({ quota, limit })))}
               rowKey={({ quota, limit }) => `${whose(quota)} ${limit[0]}`}
               columns={[
-                { name: 'Whose', cell: ({ quota }) => whose(quota), class: 'name' },
-                { name: 'What', cell: ({ limit }) => limit[1] },
+                { name: 'Applies to', cell: ({ quota }) => whose(quota), class: 'name' },
+                { name: 'Quota', cell: ({ limit }) => limit[1] },
                 { name: 'Limit', cell: ({ quota, limit: [name, , , write] }) => write(quota[name] ?? 0), isFigure: true },
                 { name: 'Used', cell: ({ quota, limit }) => <Used quota={quota} limit={limit} /> },
               ]}
@@ -115,7 +150,7 @@ const whose = (quota: Quota): string => (quota.tenant ? `tenant ${quota.tenant}`
 
 function Used({ quota, limit: [name, , use, write] }: { quota: Quota; limit: (typeof limits)[number] }) {
   const used = quota.used?.[use];
-  if (used === undefined || used === null) return <>not known</>;
+  if (used === undefined || used === null) return <>unknown</>;
   const share = used / (quota[name] ?? 1);
   return <State mood={share >= 1 ? 'bad' : share > 0.8 ? 'warn' : 'good'}>{write(used)}, {Math.round(share * 100)} %</State>;
 }
@@ -130,21 +165,38 @@ function ChangeLimits({ quota, close }: { quota: Quota; close: () => void }) {
     ask(undefined);
   };
   return (
-    <Dialog title={`Limits of ${whose(quota)}`} close={close}>
+    <Dialog title={`Quotas for ${whose(quota)}`} close={close}>
       <div class="form">
         {limits.map(([name, title, , write]) => {
           const value = values[name] ?? String(quota[name] ?? 0);
           return (
-            <Field label={title} hint={Number(value) === 0 ? 'no limit' : write === bytes ? write(Number(value)) : undefined} key={name}>
+            <Field label={title} hint={Number(value) === 0 ? 'unlimited' : write === bytes ? write(Number(value)) : undefined} key={name}>
               <input type="number" min="0" value={value} onInput={edit(name)} />
             </Field>
           );
         })}
       </div>
-      {asked ? <Planned act={asked} name="Set limits" close={close} /> : (
+      {asked ? <Planned act={asked} name="Set quotas" close={close} /> : (
         <div class="actions">
           <button type="button" onClick={close}>Cancel</button>
-          <button type="button" class="main" disabled={changes.length === 0} onClick={() => ask({ path: 'v1/quotas', method: 'PATCH', body: { tenant: quota.tenant, user: quota.user, client: quota.client, ...Object.fromEntries(changes.map(([name]) => [name, Number(values[name])])) } })}>Show the plan</button>
+          <button
+            type="button"
+            class="main"
+            disabled={changes.length === 0}
+            onClick={() =>
+              ask({
+                path: 'v1/quotas',
+                method: 'PATCH',
+                body: {
+                  tenant: quota.tenant,
+                  user: quota.user,
+                  client: quota.client,
+                  ...Object.fromEntries(changes.map(([name]) => [name, Number(values[name])])),
+                },
+              })}
+          >
+            Preview changes
+          </button>
         </div>
       )}
     </Dialog>

@@ -25,7 +25,13 @@ interface Moves {
   secondsLeft: number | null;
 }
 
-const filters: [string, string][] = [['', 'All partitions'], ['offline', 'Offline'], ['underMinInSync', 'Not writable'], ['underReplicated', 'Catching up'], ['reassigning', 'Moving']];
+const filters: [string, string][] = [
+  ['', 'All partitions'],
+  ['offline', 'Offline'],
+  ['underMinInSync', 'Under min ISR'],
+  ['underReplicated', 'Under-replicated'],
+  ['reassigning', 'Reassigning'],
+];
 const pageSize = 100;
 
 export function ClusterScreen({ route, session }: { route: Route; session: Session }) {
@@ -44,18 +50,28 @@ export function ClusterScreen({ route, session }: { route: Route; session: Sessi
       <div class="title">
         <h1 tabIndex={-1}>Cluster</h1>
         {mayChange && <span class="chips main">
-          <button type="button" onClick={() => ask('leaders')}>Balance leaderships</button>
-          <Act name="Plan an even spread" act={async () => setPlan((await call<{ moves: Move[] }>('v1/admin/reassignments/plan', { method: 'POST', body: {} })).moves)} />
+          <button type="button" onClick={() => ask('leaders')}>Balance leaders</button>
+          <Act
+            name="Rebalance partitions"
+            act={async () => setPlan((await call<{ moves: Move[] }>('v1/admin/reassignments/plan', { method: 'POST', body: {} })).moves)}
+          />
         </span>}
       </div>
       <Loaded live={nodes}>
         {({ brokers, moves }) => (
           <>
             {moves.moving.length > 0 && (
-              <section class="notice calm" aria-label="Moves">
-                <strong>{several(moves.moving.length, 'partition')} on the move</strong>
-                <p>{moves.done} of {moves.total} done{moves.bytesLeft !== null && `, ${bytes(moves.bytesLeft)} left`}{moves.secondsLeft !== null && `, about ${duration(moves.secondsLeft * 1000)}`}. {moves.bytesPerSecond > 0 ? `At most ${bytes(moves.bytesPerSecond)}/s for each node.` : 'As fast as it goes.'}</p>
-                {mayChange && <p class="chips"><button type="button" onClick={() => ask('rate')}>Change the speed</button><button type="button" onClick={() => ask('back')}>Turn all back</button></p>}
+              <section class="notice calm" aria-label="Reassignments">
+                <strong>Reassigning {several(moves.moving.length, 'partition')}</strong>
+                <p>
+                  {moves.done} of {moves.total} completed{moves.bytesLeft !== null && `, ${bytes(moves.bytesLeft)} remaining`}{moves.secondsLeft !== null && `, about ${duration(moves.secondsLeft * 1000)}`}. {moves.bytesPerSecond > 0
+                    ? `Throttled to ${bytes(moves.bytesPerSecond)}/s per node.`
+                    : 'Not throttled.'}
+                </p>
+                {mayChange && <p class="chips">
+                  <button type="button" onClick={() => ask('rate')}>Change throttle</button>
+                  <button type="button" onClick={() => ask('back')}>Cancel reassignments</button>
+                </p>}
               </section>
             )}
             <div class="below">
@@ -65,8 +81,14 @@ export function ClusterScreen({ route, session }: { route: Route; session: Sessi
                 rowKey={(broker) => broker.node}
                 columns={[
                   { name: 'Node', cell: (broker) => <strong>{broker.node}</strong> },
-                  { name: 'State', cell: (broker) => <State mood={broker.state === 'online' ? 'good' : 'bad'}>{broker.state === 'fenced' ? 'not heard of' : broker.draining ? 'draining' : broker.state}</State> },
-                  { name: 'Leads', cell: (broker) => count(broker.leaders), isFigure: true },
+                  {
+                    name: 'State',
+                    cell: (broker) =>
+                      <State mood={broker.state === 'online' ? 'good' : 'bad'}>
+                        {broker.state === 'fenced' ? 'unreachable' : broker.draining ? 'draining' : broker.state}
+                      </State>,
+                  },
+                  { name: 'Leaders', cell: (broker) => count(broker.leaders), isFigure: true },
                   { name: 'Replicas', cell: (broker) => count(broker.replicas), isFigure: true },
                   { name: 'Rack', cell: (broker) => broker.rack ?? '–', isExtra: true },
                   ...(mayChange ? [{ name: 'Action', cell: (broker: Broker) => <NodeActions broker={broker} ask={ask} /> }] : []),
@@ -78,11 +100,19 @@ export function ClusterScreen({ route, session }: { route: Route; session: Sessi
       </Loaded>
       <h2>Partitions</h2>
       <div class="tools">
-        <select aria-label="Which partitions" value={filter} onChange={(event) => go(changed(route, { filter: event.currentTarget.value, after: undefined }))}>{filters.map(([value, name]) => <option value={value} key={value}>{name}</option>)}</select>
+        <select
+          aria-label="Filter partitions"
+          value={filter}
+          onChange={(event) => go(changed(route, { filter: event.currentTarget.value, after: undefined }))}
+        >
+          {filters.map(([value, name]) => <option value={value} key={value}>{name}</option>)}
+        </select>
         <Search label="Topic" value={topic} onSearch={(text) => go(changed(route, { topic: text, after: undefined }))} />
       </div>
       <Loaded live={partitions}>
-        {(page) => page.partitions.length === 0 ? <Empty title={filter ? 'None: that is good.' : 'There are no partitions.'} /> : (
+        {(page) => page.partitions.length === 0 ? <Empty title={filter
+          ? 'No partitions match this filter.'
+          : 'There are no partitions.'} /> : (
           <>
             <Table
               label="Partitions"
@@ -91,9 +121,21 @@ export function ClusterScreen({ route, session }: { route: Route; session: Sessi
               columns={[
                 { name: 'Topic', cell: (partition) => <a href={link(['topics', partition.topic, 'partitions'])}>{partition.topic}</a>, class: 'name' },
                 { name: 'Partition', cell: (partition) => partition.partition, isFigure: true },
-                { name: 'Leader', cell: (partition) => partition.leader ?? <State mood="bad">nobody</State> },
-                { name: 'In sync', cell: (partition) => (partition.underReplicated ? <State mood={partition.underMinInSync ? 'bad' : 'warn'}>{partition.inSync.length} of {partition.replicas.length}</State> : `${partition.inSync.length} of ${partition.replicas.length}`) },
-                { name: 'Missing', cell: (partition) => partition.replicas.filter((node) => !partition.inSync.includes(node)).join(', ') || '–', isExtra: true },
+                { name: 'Leader', cell: (partition) => partition.leader ?? <State mood="bad">none</State> },
+                {
+                  name: 'In-sync replicas',
+                  cell: (partition) =>
+                    (partition.underReplicated
+                      ? <State mood={partition.underMinInSync ? 'bad' : 'warn'}>
+                        {partition.inSync.length} of {partition.replicas.length}
+                      </State>
+                      : `${partition.inSync.length} of ${partition.replicas.length}`),
+                },
+                {
+                  name: 'Out of sync',
+                  cell: (partition) => partition.replicas.filter((node) => !partition.inSync.includes(node)).join(', ') || '–',
+                  isExtra: true,
+                },
               ]}
             />
             <div class="pages">
@@ -119,38 +161,80 @@ function NodeActions({ broker, ask }: { broker: Broker; ask: (about: Asked) => v
   const { node, state, draining, controller, quorumRole } = broker;
   return (
     <span class="chips">
-      {draining && <button type="button" onClick={() => ask({ act: 'again', node })}>Use {node} again</button>}
+      {draining && <button type="button" onClick={() => ask({ act: 'again', node })}>Undrain {node}</button>}
       {isEmptied(broker) ? <button type="button" onClick={() => ask({ act: 'remove', node })}>Remove {node}</button> : !draining && <button type="button" onClick={() => ask({ act: 'drain', node })}>Drain {node}</button>}
       {state === 'online' && quorumRole === 'voter' && !controller && <button type="button" onClick={() => ask({ act: 'lead', node })}>Make {node} controller</button>}
-      {state === 'online' && quorumRole === 'learner' && <button type="button" onClick={() => ask({ act: 'promote', node })}>Let {node} vote</button>}
+      {state === 'online' && quorumRole === 'learner' && <button type="button" onClick={() => ask({ act: 'promote', node })}>
+        Promote {node} to voter
+      </button>}
     </span>
   );
 }
 
 function AskedPlan({ of, close }: { of: Asked; close: () => void }) {
   if (of === 'back') {
-    return <PlanDialog title="Turn all moves back" name="Turn all back" act={{ path: 'v1/admin/reassignments', method: 'DELETE' }} close={close}><p class="muted">What was copied to new replicas so far is thrown away.</p></PlanDialog>;
+    return <PlanDialog
+      title="Cancel all reassignments"
+      name="Cancel reassignments"
+      act={{ path: 'v1/admin/reassignments', method: 'DELETE' }}
+      close={close}
+    >
+      <p class="muted">Data that was already copied to the new replicas is discarded.</p>
+    </PlanDialog>;
   }
   if (of === 'leaders') {
-    return <PlanDialog title="Balance leaderships" name="Balance leaderships" act={{ path: 'v1/admin/balance-leaders' }} close={close}><p class="muted">Each partition is led by the first of its replicas again, where that is in sync. No data moves.</p></PlanDialog>;
+    return <PlanDialog title="Balance leaders" name="Balance leaders" act={{ path: 'v1/admin/balance-leaders' }} close={close}>
+      <p class="muted">
+        Leadership of each partition returns to its preferred (first) replica if that replica is in sync. No data is moved.
+      </p>
+    </PlanDialog>;
   }
   const path = `v1/admin/brokers/${part(of.node)}`;
   switch (of.act) {
     case 'again':
-      return <PlanDialog title={`Use ${of.node} again`} name={`Use ${of.node} again`} act={{ path: `${path}/undrain` }} close={close}><p class="muted">It takes new replicas again. What moved away stays there until an even spread is planned.</p></PlanDialog>;
+      return <PlanDialog title={`Undrain ${of.node}`} name={`Undrain ${of.node}`} act={{ path: `${path}/undrain` }} close={close}>
+        <p class="muted">
+          The node can host new replicas again. Replicas that were moved away do not return until you rebalance partitions.
+        </p>
+      </PlanDialog>;
     case 'remove':
-      return <PlanDialog title={`Remove ${of.node}`} name={`Remove ${of.node}`} isDangerous act={{ path, method: 'DELETE' }} close={close}><p class="muted">The cluster forgets the node for good. Its data directory may be deleted then.</p></PlanDialog>;
+      return <PlanDialog title={`Remove ${of.node}`} name={`Remove ${of.node}`} isDangerous act={{ path, method: 'DELETE' }} close={close}>
+        <p class="muted">The node is permanently removed from the cluster. You can then delete its data directory.</p>
+      </PlanDialog>;
     case 'promote':
-      return <PlanDialog title={`Let ${of.node} vote`} name={`Let ${of.node} vote`} act={{ path: `${path}/promote` }} close={close}><p class="muted">It counts for the majority that decides the metadata from then on. The cluster does that by itself for up to five nodes, so that their number is odd.</p></PlanDialog>;
+      return <PlanDialog
+        title={`Promote ${of.node} to voter`}
+        name={`Promote ${of.node} to voter`}
+        act={{ path: `${path}/promote` }}
+        close={close}
+      >
+        <p class="muted">
+          The node becomes a voter in the metadata quorum. The cluster promotes up to five voters automatically and keeps their number odd.
+        </p>
+      </PlanDialog>;
     case 'lead':
-      return <PlanDialog title={`Make ${of.node} controller`} name={`Make ${of.node} controller`} act={{ path: 'v1/admin/transfer-controller', body: { node: of.node } }} close={close}><p class="muted">It decides the metadata of the cluster from then on. Messages go on meanwhile.</p></PlanDialog>;
+      return <PlanDialog
+        title={`Make ${of.node} controller`}
+        name={`Make ${of.node} controller`}
+        act={{ path: 'v1/admin/transfer-controller', body: { node: of.node } }}
+        close={close}
+      >
+        <p class="muted">The node becomes the leader of the metadata quorum. Producing and consuming continue during the transfer.</p>
+      </PlanDialog>;
     default:
-      return <PlanDialog title={`Drain ${of.node}`} name={`Drain ${of.node}`} act={{ path: `${path}/drain` }} close={close}><p class="muted">It gets nothing new, hands over its leaderships, and its replicas are copied to other nodes before they go.</p></PlanDialog>;
+      return <PlanDialog title={`Drain ${of.node}`} name={`Drain ${of.node}`} act={{ path: `${path}/drain` }} close={close}>
+        <p class="muted">
+          The node receives no new replicas and transfers its partition leaders. Each of its replicas is copied to another node and then
+          removed.
+        </p>
+      </PlanDialog>;
   }
 }
 
 const SpeedField = ({ rate, set }: { rate: string; set: (rate: string) => void }) => (
-  <Field label="MiB a second for each node" hint="0: as fast as it goes"><input type="number" min="0" step="any" value={rate} onInput={(event) => set(event.currentTarget.value)} /></Field>
+  <Field label="Throttle (MiB/s per node)" hint="0 for unlimited">
+    <input type="number" min="0" step="any" value={rate} onInput={(event) => set(event.currentTarget.value)} />
+  </Field>
 );
 
 const bytesOf = (rate: string) => Math.round(Number(rate) * (1 << 20));
@@ -158,7 +242,12 @@ const bytesOf = (rate: string) => Math.round(Number(rate) * (1 << 20));
 function Speed({ now, close }: { now: number; close: () => void }) {
   const [rate, setRate] = useState(String(now / (1 << 20)));
   return (
-    <PlanDialog title="Speed of the moves" name="Change the speed" act={{ path: 'v1/admin/reassignments', method: 'PATCH', body: { bytesPerSecond: bytesOf(rate) } }} close={close}>
+    <PlanDialog
+      title="Reassignment throttle"
+      name="Change throttle"
+      act={{ path: 'v1/admin/reassignments', method: 'PATCH', body: { bytesPerSecond: bytesOf(rate) } }}
+      close={close}
+    >
       <SpeedField rate={rate} set={setRate} />
     </PlanDialog>
   );
@@ -168,14 +257,14 @@ function Speed({ now, close }: { now: number; close: () => void }) {
 function MovePlan({ moves, close }: { moves: Move[]; close: () => void }) {
   const [rate, setRate] = useState('50');
   return (
-    <Dialog title={moves.length === 0 ? 'Nothing to move' : `Move ${several(moves.length, 'partition')}`} close={close}>
-      {moves.length === 0 ? <p>Replicas and leaderships are spread evenly.</p> : (
+    <Dialog title={moves.length === 0 ? 'Nothing to reassign' : `Reassign ${several(moves.length, 'partition')}`} close={close}>
+      {moves.length === 0 ? <p>Replicas and leaders are already balanced.</p> : (
         <>
           <div class="plan">
             <Table label="Plan" rows={moves} rowKey={(move) => `${move.topic}/${move.partition}`} columns={[
               { name: 'Partition', cell: (move) => `${move.topic}/${move.partition}` },
-              { name: 'Now on', cell: (move) => move.from.join(', ') },
-              { name: 'Then on', cell: (move) => move.to.join(', ') },
+              { name: 'Current replicas', cell: (move) => move.from.join(', ') },
+              { name: 'Planned replicas', cell: (move) => move.to.join(', ') },
             ]} />
           </div>
           <SpeedField rate={rate} set={setRate} />
@@ -183,7 +272,11 @@ function MovePlan({ moves, close }: { moves: Move[]; close: () => void }) {
       )}
       <div class="actions">
         <button type="button" onClick={close}>Close</button>
-        {moves.length > 0 && <Act name={`Move ${several(moves.length, 'partition')}`} act={() => call('v1/admin/reassignments', { method: 'POST', body: { moves, asPlanned: true, bytesPerSecond: bytesOf(rate) } })} done={close} />}
+        {moves.length > 0 && <Act
+          name={`Reassign ${several(moves.length, 'partition')}`}
+          act={() => call('v1/admin/reassignments', { method: 'POST', body: { moves, asPlanned: true, bytesPerSecond: bytesOf(rate) } })}
+          done={close}
+        />}
       </div>
     </Dialog>
   );

@@ -17,7 +17,7 @@ export function DeletedTopics({ session }: { session: Session }) {
   const columns = [
     { name: 'Name', cell: (topic: DeletedTopic) => topic.name, class: 'name' },
     { name: 'Deleted', cell: (topic: DeletedTopic) => <Time at={topic.deletedMs} /> },
-    { name: 'Can be restored until', cell: (topic: DeletedTopic) => <Time at={topic.keptUntilMs} />, isExtra: true },
+    { name: 'Restorable until', cell: (topic: DeletedTopic) => <Time at={topic.keptUntilMs} />, isExtra: true },
     { name: 'Partitions', cell: (topic: DeletedTopic) => count(topic.partitions), isFigure: true, isExtra: true },
     ...(session.console === 'write' ? [{ name: 'Restore', cell: (topic: DeletedTopic) => <button type="button" onClick={() => setChosen(topic)}>Restore {topic.name}</button> }] : []),
   ];
@@ -37,20 +37,22 @@ function Restore({ topic, close }: { topic: DeletedTopic; close: () => void }) {
   const ask = (dryRun: boolean) => call<Topic>(`v1/deleted-topics/${part(topic.name)}/restore`, { method: 'POST', body: { id: topic.id, newTopic: name, dryRun } });
   return (
     <Dialog title={`Restore ${topic.name}`} close={close}>
-      <Field label="Name" hint="Take another one when there is a new topic of this name.">
+      <Field label="Name" hint="Choose another name if a new topic uses the original name.">
         <input value={name} spellcheck={false} onInput={(event) => { setName(event.currentTarget.value); setPlan(undefined); }} />
       </Field>
       {plan && (
         <p role="status">
-          {plan.name} comes back with {count(plan.partitions.length)} {plan.partitions.length === 1 ? 'partition' : 'partitions'}, its messages, its settings, the positions of its groups and its delayed messages.
-          {plan.partitions.some((partition) => partition.leader === null) && ' Some partitions can be used when the nodes that hold them are back.'}
+          {plan.name} will be restored with {count(plan.partitions.length)} {plan.partitions.length === 1
+            ? 'partition'
+            : 'partitions'} and its messages, settings, committed offsets and delayed messages.
+          {plan.partitions.some((partition) => partition.leader === null) && ' Some partitions remain offline until the nodes that host them return.'}
         </p>
       )}
       <div class="actions">
         <button type="button" onClick={close}>Cancel</button>
         {plan
           ? <Act key="restore" name={`Restore ${name}`} act={() => ask(false)} done={() => go(link(['topics', name]))} />
-          : <Act key="look" name="Look first" isReady={name !== ''} act={async () => setPlan(await ask(true))} />}
+          : <Act key="look" name="Preview restore" isReady={name !== ''} act={async () => setPlan(await ask(true))} />}
       </div>
     </Dialog>
   );

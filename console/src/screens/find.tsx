@@ -31,19 +31,27 @@ export function FindScreen({ route }: { route: Route }) {
     <>
       <h1 tabIndex={-1}>Find a message</h1>
       <form class="tools ask" onSubmit={search}>
-        <Field label="Place, trace id or key" hint="orders/2/4711, 32 digits of a traceparent, or the key of the message">
+        <Field label="Location, trace ID or key" hint="topic/partition/offset, a 32-digit trace ID, or a message key">
           <input value={typed} spellcheck={false} autocomplete="off" onInput={(event) => setTyped(event.currentTarget.value)} />
         </Field>
-        <Field label="Topic" hint="For a key, a header or a time"><input value={typedTopic} spellcheck={false} autocomplete="off" onInput={(event) => setTopic(event.currentTarget.value)} /></Field>
-        <Field label="Header" hint="name=value, or its name"><input value={typedHeader} spellcheck={false} autocomplete="off" onInput={(event) => setHeader(event.currentTarget.value)} /></Field>
-        <Field label="Published from (local)" hint="The first ones from then on"><input type="datetime-local" step="1" value={typedFrom} onInput={(event) => setFrom(event.currentTarget.value)} /></Field>
+        <Field label="Topic" hint="Required for key, header or time">
+          <input value={typedTopic} spellcheck={false} autocomplete="off" onInput={(event) => setTopic(event.currentTarget.value)} />
+        </Field>
+        <Field label="Header" hint="name or name=value">
+          <input value={typedHeader} spellcheck={false} autocomplete="off" onInput={(event) => setHeader(event.currentTarget.value)} />
+        </Field>
+        <Field label="Published since (local time)" hint="Shows the oldest matches first">
+          <input type="datetime-local" step="1" value={typedFrom} onInput={(event) => setFrom(event.currentTarget.value)} />
+        </Field>
         <button class="main">Find</button>
       </form>
       {place ? <OnePlace topic={place[0]} partition={place[1]} offset={place[2]} key={what} />
         : trace ? <OneTrace id={trace} key={trace} />
         : topic && (what || header || from) ? <Among topic={topic} filter={{ key: what, header }} from={from} key={route.query.toString()} />
-        : what || header || from ? <Empty title="In which topic?"><p>A key, a header or a time alone could be anywhere. Name the topic, or write topic/partition/offset.</p></Empty>
-        : <Empty title="Where did it go?"><p>You get one sentence, and everything that was recorded of the message.</p></Empty>}
+        : what || header || from ? <Empty title="Enter a topic.">
+          <p>A search by key, header or time requires a topic. You can also enter topic/partition/offset.</p>
+        </Empty>
+        : <Empty title="Look up a message."><p>The result shows the current state of the message and its trace events.</p></Empty>}
     </>
   );
 }
@@ -62,8 +70,15 @@ function OnePlace({ topic, partition, offset }: { topic: string; partition: stri
         const sentence = verdictOf(state, traces.messages[0], Number(offset));
         return (
           <>
-            <section class={`verdict ${moodOf(sentence)}`} aria-label="Verdict"><Icon of="find" /><p role="status">{visible(sentence)}</p></section>
-            {state.state === 'readable' && <p class="after"><a href={link(['topics', topic], { start: 'offset', partition, from: offset, message: `${partition}.${offset}` })}>Show the message</a></p>}
+            <section class={`verdict ${moodOf(sentence)}`} aria-label="Message state">
+              <Icon of="find" />
+              <p role="status">{visible(sentence)}</p>
+            </section>
+            {state.state === 'readable' && <p class="after">
+              <a href={link(['topics', topic], { start: 'offset', partition, from: offset, message: `${partition}.${offset}` })}>
+                View message
+              </a>
+            </p>}
             <Life traces={traces} />
           </>
         );
@@ -72,7 +87,10 @@ function OnePlace({ topic, partition, offset }: { topic: string; partition: stri
   );
 }
 
-const moodOf = (sentence: string): Mood => (/^(Dead letter|Given up|Expired unread|Failed)/.test(sentence) ? 'bad' : /^(Skipped|Its transaction)/.test(sentence) ? 'warn' : /^(Acknowledged|Sent again)/.test(sentence) ? 'good' : 'calm');
+const moodOf = (sentence: string): Mood =>
+  (/^(Dead-lettered|Discarded|Expired unread|Failed)/.test(sentence)
+    ? 'bad'
+    : /^(Skipped|Transaction aborted)/.test(sentence) ? 'warn' : /^(Acknowledged|Redriven)/.test(sentence) ? 'good' : 'calm');
 
 function OneTrace({ id }: { id: string }) {
   const live = useLive(`trace ${id}`, (signal) => call<Traces>(`v1/traces/${id}`, { signal }));
@@ -87,20 +105,24 @@ function Among({ topic, filter, from }: { topic: string; filter: { key: string; 
     <Loaded live={live}>
       {(found) => (
         <>
-          {found.messages.length === 0 ? <Empty title={found.left > 0 ? 'Not found so far.' : 'No message fits.'} /> : (
+          {found.messages.length === 0 ? <Empty title={found.left > 0 ? 'No matches so far.' : 'No matching messages.'} /> : (
             <Table
               label="Messages found"
               rows={found.messages}
               rowKey={(message) => `${message.partition}.${message.offset}`}
               columns={[
                 { name: 'Time', cell: (message) => <a href={link(['find'], { what: `${topic}/${message.partition}/${message.offset}` })}><Time at={message.timestamp} hasMillis /></a> },
-                { name: 'Place', cell: (message) => `${topic}/${message.partition}/${message.offset}`, isExtra: true },
+                { name: 'Topic/partition/offset', cell: (message) => `${topic}/${message.partition}/${message.offset}`, isExtra: true },
                 { name: 'Key', cell: (message) => <Said text={message.keyBase64 ?? message.key} />, class: 'key', isExtra: true },
                 { name: 'Value', cell: (message) => <Said text={message.valueBase64 ? 'binary' : message.value} />, class: 'preview' },
               ]}
             />
           )}
-          {found.left > 0 && <p class="pages">{found.searched} offsets were searched. <a href={link(['topics', topic], { ...filter, ...(from && { start: 'time', from }) })}>Search on among the messages of {topic}</a></p>}
+          {found.left > 0 && <p class="pages">
+            Searched {found.searched} offsets. <a href={link(['topics', topic], { ...filter, ...(from && { start: 'time', from }) })}>
+              Continue searching in {topic}
+            </a>
+          </p>}
         </>
       )}
     </Loaded>
@@ -111,13 +133,27 @@ function Among({ topic, filter, from }: { topic: string; filter: { key: string; 
 function Life({ traces, hasPlaces }: { traces: Traces; hasPlaces?: boolean }) {
   return (
     <>
-      {traces.silentNodes.length > 0 && <Notice mood="warn" title={`What ${traces.silentNodes.join(', ')} recorded is missing: no answer.`} />}
-      {traces.messages.length === 0 && <Empty title="Nothing was recorded of it."><p>A topic records the lives of messages that fail, and of others as its setting tracing says. Old records go when there is no more room.</p></Empty>}
+      {traces.silentNodes.length > 0 && <Notice
+        mood="warn"
+        title={`No response from ${traces.silentNodes.join(', ')}: some trace events may be missing.`}
+      />}
+      {traces.messages.length === 0 && <Empty title="No trace events were found.">
+        <p>
+          Failed messages are always traced. Other messages are sampled according to the topic's tracing setting. The oldest events are
+          deleted when the trace store is full.
+        </p>
+      </Empty>}
       {traces.messages.map((trace) => (
         <section key={trace.traceId + trace.offset}>
-          <h2>{hasPlaces ? <a href={link(['find'], { what: `${trace.topic}/${trace.partition}/${trace.offset}` })}>{trace.topic}/{trace.partition}/{trace.offset}</a> : 'What happened'}</h2>
+          <h2>
+            {hasPlaces
+              ? <a href={link(['find'], { what: `${trace.topic}/${trace.partition}/${trace.offset}` })}>
+                {trace.topic}/{trace.partition}/{trace.offset}
+              </a>
+              : 'Message trace'}
+          </h2>
           <ol class="timeline">{trace.events.map((event, i) => <Step trace={trace} event={event} key={i} />)}</ol>
-          <p class="small muted">Trace id <code>{trace.traceId}</code></p>
+          <p class="small muted">Trace ID <code>{trace.traceId}</code></p>
         </section>
       ))}
     </>
@@ -136,7 +172,7 @@ const Step = ({ trace, event }: { trace: Trace; event: TraceEvent }) => (
       {event.consumer && <>consumer <Said text={event.consumer} /> </>}
       {event.attempt !== null && <>attempt {event.attempt} </>}
       {event.untilMs !== null && <>until <Time at={event.untilMs} /> </>}
-      {event.reason && <>{event.step !== 'moved' && event.step !== 'cancelled' && 'because '}<Said text={event.reason} /> </>}
+      {event.reason && <>{event.step !== 'moved' && event.step !== 'cancelled' && 'reason: '}<Said text={event.reason} /> </>}
       {(event.topic !== trace.topic || event.offset !== trace.offset) && <>as <a href={link(['topics', event.topic], { start: 'offset', partition: event.partition, from: event.offset, message: `${event.partition}.${event.offset}` })}>{event.topic}/{event.partition}/{event.offset}</a> </>}
       {event.node && <span class="muted">on {event.node}</span>}
     </span>

@@ -22,7 +22,7 @@ export function GroupScreen({ name, session }: { name: string; session: Session 
   const mayChange = session.console === 'write';
   return (
     <>
-      <p class="up"><a href={link(['groups'])} data-back>Groups</a></p>
+      <p class="up"><a href={link(['groups'])} data-back>Consumer groups</a></p>
       <h1 tabIndex={-1}>{name}</h1>
       <Loaded live={live}>
         {({ group, leases }) => {
@@ -33,14 +33,19 @@ export function GroupScreen({ name, session }: { name: string; session: Session 
               <Facts
                 facts={[
                   ['State', <GroupState {...group} />],
-                  ['Behind', `${several(sum(known, (partition) => partition.lag), 'message')}${known.length < group.partitions.length ? ' at least' : ''}`],
-                  ['Oldest unread', oldest(known)],
-                  ['In work', count(sum(known, (partition) => partition.inFlight))],
-                  ['Works as', group.type === 'shared' ? 'queue' : 'one reader for each partition'],
-                  ['Coordinator', group.coordinator ?? 'nobody now'],
+                  [
+                    'Lag',
+                    `${several(sum(known, (partition) => partition.lag), 'message')}${known.length < group.partitions.length ? ' or more' : ''}`,
+                  ],
+                  ['Oldest unacknowledged', oldest(known)],
+                  ['In flight', count(sum(known, (partition) => partition.inFlight))],
+                  ['Type', group.type === 'shared' ? 'Shared' : 'Exclusive'],
+                  ['Coordinator', group.coordinator ?? 'none'],
                 ]}
               />
-              {group.lastRebalance && <p class="muted">Partitions last moved {group.lastRebalanceMs && <Time at={group.lastRebalanceMs} />}: <Said text={group.lastRebalance} /></p>}
+              {group.lastRebalance && <p class="muted">
+                Last rebalance {group.lastRebalanceMs && <Time at={group.lastRebalanceMs} />}: <Said text={group.lastRebalance} />
+              </p>}
               {mayChange && (
                 <div class="actions left">
                   <button type="button" onClick={() => setOpen('pause')}>{isPaused ? 'Resume' : 'Pause'} {name}</button>
@@ -49,7 +54,7 @@ export function GroupScreen({ name, session }: { name: string; session: Session 
                 </div>
               )}
               <h2>Partitions</h2>
-              {group.partitions.length === 0 ? <Empty title="It has read nothing yet." /> : (
+              {group.partitions.length === 0 ? <Empty title="The group has not consumed any partition yet." /> : (
                 <Table
                   label="Partitions"
                   rows={group.partitions}
@@ -57,11 +62,25 @@ export function GroupScreen({ name, session }: { name: string; session: Session 
                   columns={[
                     { name: 'Topic', cell: (partition) => <a href={link(['topics', partition.topic], { partition: partition.partition })}>{partition.topic}</a>, class: 'name' },
                     { name: 'Partition', cell: (partition) => partition.partition, isFigure: true },
-                    { name: 'Behind', cell: (partition) => (partition.error ? <span title={partition.error}>unknown: {partition.error}</span> : count(partition.lag)), isFigure: true },
-                    { name: 'Oldest', cell: (partition) => (partition.lag > 0 && !partition.error ? duration(partition.lagSeconds * 1000) : '–'), isFigure: true, isExtra: true },
-                    { name: 'In work', cell: (partition) => count(partition.inFlight), isFigure: true, isExtra: true },
-                    { name: 'Goes on at', cell: (partition) => partition.committed ?? 'the start', isFigure: true, isExtra: true },
-                    { name: 'Reader', cell: (partition) => partition.member ?? (group.type === 'shared' ? 'anybody' : 'nobody'), isExtra: true },
+                    {
+                      name: 'Lag',
+                      cell: (partition) =>
+                        (partition.error ? <span title={partition.error}>unknown: {partition.error}</span> : count(partition.lag)),
+                      isFigure: true,
+                    },
+                    {
+                      name: 'Lag age',
+                      cell: (partition) => (partition.lag > 0 && !partition.error ? duration(partition.lagSeconds * 1000) : '–'),
+                      isFigure: true,
+                      isExtra: true,
+                    },
+                    { name: 'In flight', cell: (partition) => count(partition.inFlight), isFigure: true, isExtra: true },
+                    { name: 'Committed offset', cell: (partition) => partition.committed ?? 'none', isFigure: true, isExtra: true },
+                    {
+                      name: 'Consumer',
+                      cell: (partition) => partition.member ?? (group.type === 'shared' ? 'any' : 'unassigned'),
+                      isExtra: true,
+                    },
                   ]}
                 />
               )}
@@ -75,15 +94,15 @@ export function GroupScreen({ name, session }: { name: string; session: Session 
                     columns={[
                       { name: 'Member', cell: (member) => <Said text={member.instanceId ?? member.member} /> },
                       { name: 'Address', cell: (member) => <Said text={member.clientHost} /> },
-                      { name: 'Client', cell: (member) => (member.client ? <Said text={member.client} /> : 'does not say') },
-                      { name: 'Reads', cell: (member) => held(member.assignment), isExtra: true },
+                      { name: 'Client', cell: (member) => (member.client ? <Said text={member.client} /> : 'unknown') },
+                      { name: 'Assigned partitions', cell: (member) => held(member.assignment), isExtra: true },
                     ]}
                   />
                 </>
               )}
               {leases.length > 0 && (
                 <>
-                  <h2>In work now</h2>
+                  <h2>In-flight messages</h2>
                   <Table
                     label="Leases"
                     rows={leases}
@@ -92,8 +111,26 @@ export function GroupScreen({ name, session }: { name: string; session: Session 
                       { name: 'Messages', cell: (lease) => <a href={link(['find'], { what: `${lease.topic}/${lease.partition}/${lease.offset}` })}>{lease.topic}/{lease.partition}/{lease.offset}{lease.messages > 1 && ` and ${lease.messages - 1} more`}</a> },
                       { name: 'Consumer', cell: (lease) => <Said text={lease.consumer} /> },
                       { name: 'Attempt', cell: (lease) => lease.attempt, isFigure: true },
-                      { name: 'Left', cell: (lease) => (lease.msLeft === undefined ? 'while it reads' : duration(lease.msLeft)), isFigure: true },
-                      ...(mayChange && group.type === 'shared' ? [{ name: 'Action', cell: (lease: Lease) => lease.receipt && <Act name="Give to others" isPlain act={() => call(`${path}/visibility`, { method: 'POST', body: { receipts: [lease.receipt], visibilityMs: 0 } })} done={live.retry} /> }] : []),
+                      {
+                        name: 'Lease expires in',
+                        cell: (lease) => (lease.msLeft === undefined ? 'held while assigned' : duration(lease.msLeft)),
+                        isFigure: true,
+                      },
+                      ...(mayChange && group.type === 'shared'
+                        ? [
+                          {
+                            name: 'Action',
+                            cell: (lease: Lease) =>
+                              lease.receipt && <Act
+                                name="Release"
+                                isPlain
+                                act={() =>
+                                  call(`${path}/visibility`, { method: 'POST', body: { receipts: [lease.receipt], visibilityMs: 0 } })}
+                                done={live.retry}
+                              />,
+                          },
+                        ]
+                        : []),
                     ]}
                   />
                 </>
@@ -102,7 +139,10 @@ export function GroupScreen({ name, session }: { name: string; session: Session 
               {open === 'pause' && <Pause name={name} isPaused={isPaused} path={path} close={() => { setOpen(undefined); live.retry(); }} />}
               {open === 'delete' && (
                 <PlanDialog title={`Delete ${name}`} name={`Delete ${name}`} isDangerous written={name} act={{ path, method: 'DELETE' }} close={() => setOpen(undefined)} done={() => go(link(['groups']))}>
-                  <p class="muted">The cluster forgets how far it was. No message is lost; a group of this name that comes later begins anew.</p>
+                  <p class="muted">
+                    The group's committed offsets are deleted. No messages are deleted. A new group with the same name starts without
+                    committed offsets.
+                  </p>
                 </PlanDialog>
               )}
             </>
@@ -117,14 +157,16 @@ export function GroupScreen({ name, session }: { name: string; session: Session 
 function Pause({ name, isPaused, path, close }: { name: string; isPaused: boolean; path: string; close: () => void }) {
   const [was] = useState(isPaused); // what one looks at while the page goes on
   const act = `${was ? 'Resume' : 'Pause'} ${name}`;
-  return <PlanDialog title={act} name={act} act={{ path: `${path}/pause`, body: { resume: was } }} close={close}>{!was && <p class="muted">What its consumers have can still be finished.</p>}</PlanDialog>;
+  return <PlanDialog title={act} name={act} act={{ path: `${path}/pause`, body: { resume: was } }} close={close}>
+    {!was && <p class="muted">Messages that are in flight can still be acknowledged.</p>}
+  </PlanDialog>;
 }
 
 const mostNamed = 8;
 
 function held(partitions: { topic: string; partition: number }[]): string {
   const named = partitions.slice(0, mostNamed).map(({ topic, partition }) => `${topic}/${partition}`).join(', ');
-  return partitions.length > mostNamed ? `${named} and ${partitions.length - mostNamed} more` : named || 'nothing';
+  return partitions.length > mostNamed ? `${named} and ${partitions.length - mostNamed} more` : named || 'none';
 }
 
 const sum = (partitions: GroupPartition[], of: (partition: GroupPartition) => number) => partitions.reduce((total, partition) => total + of(partition), 0);

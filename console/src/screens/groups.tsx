@@ -44,16 +44,42 @@ async function behindOf(name: string, signal: AbortSignal): Promise<Behind | und
   };
 }
 
-const Unknown = () => <span class="muted" title="There are too many partitions to ask for groups that nobody reads in.">open it</span>;
+const Unknown = () =>
+  <span class="muted" title="In large clusters, the lag of a group without members is shown only on its own page.">not loaded</span>;
 
-export const GroupState = ({ state, type }: Pick<GroupSummary, 'state' | 'type'>) => <State mood={moods[state]}>{state === 'empty' ? (type === 'shared' ? 'open to all' : 'nobody reads') : state}</State>;
+export const GroupState = ({ state, type }: Pick<GroupSummary, 'state' | 'type'>) =>
+  <State mood={moods[state]}>{state === 'empty' ? (type === 'shared' ? 'ready' : 'idle') : state}</State>;
 
 const columns: Column<Listed>[] = [
   { name: 'Name', cell: (group) => <a href={link(['groups', group.group])}>{group.group}</a>, plain: (group) => group.group, class: 'name' },
   { name: 'State', cell: (group) => <GroupState {...group} />, plain: (group) => group.state },
-  { name: 'Behind', cell: (group) => (group.behind ? <>{count(group.behind.messages)}{group.behind.unknown > 0 && <span class="muted"> and {several(group.behind.unknown, 'partition')} without an answer</span>}</> : <Unknown />), plain: (group) => group.behind?.messages, isFigure: true },
-  { name: 'Oldest unread', cell: (group) => (group.behind ? (group.behind.messages === 0 ? '–' : duration(group.behind.seconds * 1000)) : <Unknown />), plain: (group) => group.behind?.seconds, plainName: 'Oldest unread, seconds', isFigure: true },
-  { name: 'Works as', cell: (group) => (group.type === 'shared' ? 'queue: anybody leases messages' : 'partitions: each has one reader'), plain: (group) => group.type, isExtra: true },
+  {
+    name: 'Lag',
+    plainName: 'Behind',
+    cell: (group) =>
+      (group.behind
+        ? <>
+          {count(group.behind.messages)}
+          {group.behind.unknown > 0 && <span class="muted"> (no response from {several(group.behind.unknown, 'partition')})</span>}
+        </>
+        : <Unknown />),
+    plain: (group) => group.behind?.messages,
+    isFigure: true,
+  },
+  {
+    name: 'Oldest unacknowledged',
+    cell: (group) => (group.behind ? (group.behind.messages === 0 ? '–' : duration(group.behind.seconds * 1000)) : <Unknown />),
+    plain: (group) => group.behind?.seconds,
+    plainName: 'Oldest unread, seconds',
+    isFigure: true,
+  },
+  {
+    name: 'Type',
+    plainName: 'Works as',
+    cell: (group) => (group.type === 'shared' ? 'Shared' : 'Exclusive'),
+    plain: (group) => group.type,
+    isExtra: true,
+  },
   { name: 'Members', cell: (group) => group.memberCount, plain: (group) => group.memberCount, isFigure: true, isExtra: true },
 ];
 
@@ -64,11 +90,14 @@ export function GroupsScreen({ route }: { route: Route }) {
   const live = useLive(where, (signal) => look(where, signal), 10_000);
   return (
     <>
-      <h1 tabIndex={-1}>Groups and queues</h1>
+      <h1 tabIndex={-1}>Consumer groups</h1>
       <div class="tools"><Search label="Find a group by name" value={search} onSearch={(text) => go(changed(route, { search: text, after: undefined }))} /></div>
       <Loaded live={live}>
         {({ groups, total, nextPageToken }) => {
-          if (groups.length === 0) return search || after ? <Empty title={`No group has “${search}” in its name.`} /> : <Empty title="No group has read anything yet." command="goqueue consume orders --group billing" />;
+          if (groups.length === 0)
+            return search || after
+              ? <Empty title={`No group name contains “${search}”.`} />
+              : <Empty title="There are no consumer groups yet." command="goqueue consume orders --group billing" />;
           return (
             <>
               <Table label="Groups" rows={groups} rowKey={(group) => group.group} columns={columns} />

@@ -30,9 +30,30 @@ interface Harm {
 }
 
 const worstFirst: [keyof Health & `${string}Partitions`, 'offline' | 'underMinInSync' | 'underReplicated', Mood, string, string, string][] = [
-  ['offlinePartitions', 'offline', 'bad', 'Cannot be read or written', 'Start the nodes that hold them.', 'GoQueuePartitionsOffline'],
-  ['underMinInSyncPartitions', 'underMinInSync', 'bad', 'Refuse to store messages', 'Too few replicas are in sync: bring their nodes back.', 'GoQueueWritesRefused'],
-  ['underReplicatedPartitions', 'underReplicated', 'warn', 'At risk', 'They work with fewer replicas than they should have: wait for them to catch up, or look at the missing nodes.', 'GoQueueUnderReplicated'],
+  [
+    'offlinePartitions',
+    'offline',
+    'bad',
+    'Offline',
+    'These partitions cannot be read or written. Start the nodes that host their replicas.',
+    'GoQueuePartitionsOffline',
+  ],
+  [
+    'underMinInSyncPartitions',
+    'underMinInSync',
+    'bad',
+    'Under min ISR',
+    'These partitions reject writes with acks=all because too few replicas are in sync. Restore the missing nodes.',
+    'GoQueueWritesRefused',
+  ],
+  [
+    'underReplicatedPartitions',
+    'underReplicated',
+    'warn',
+    'Under-replicated',
+    'Some replicas are out of sync. Wait for them to catch up, or check the missing nodes.',
+    'GoQueueUnderReplicated',
+  ],
 ];
 
 async function look(signal: AbortSignal): Promise<Picture> {
@@ -53,14 +74,26 @@ async function look(signal: AbortSignal): Promise<Picture> {
 
 /** The worst first, in one sentence. */
 export function verdict({ health, brokers }: Pick<Picture, 'health' | 'brokers'>): [Mood, string] {
-  if (!health.hasController) return ['bad', 'No node leads the cluster: nothing can be decided.'];
-  if (health.offlinePartitions > 0) return ['bad', `${several(health.offlinePartitions, 'partition')} can be neither read nor written.`];
-  if (health.underMinInSyncPartitions > 0) return ['bad', `${several(health.underMinInSyncPartitions, 'partition')} ${health.underMinInSyncPartitions === 1 ? 'refuses' : 'refuse'} to store messages.`];
+  if (!health.hasController) return ['bad', 'The cluster has no controller, so metadata cannot change.'];
+  if (health.offlinePartitions > 0) return ['bad', `${several(health.offlinePartitions, 'partition')} cannot be read or written.`];
+  if (health.underMinInSyncPartitions > 0)
+    return [
+      'bad',
+      `${several(health.underMinInSyncPartitions, 'partition')} ${health.underMinInSyncPartitions === 1 ? 'has' : 'have'} too few in-sync replicas to accept writes with acks=all.`,
+    ];
   const gone = brokers.filter((broker) => broker.state === 'fenced').map((broker) => broker.node);
-  if (gone.length > 0) return ['warn', `${gone.length === 1 ? `Node ${gone[0]} is` : `Nodes ${gone.join(', ')} are`} not heard of. Everything is served by the others.`];
-  if (health.underReplicatedPartitions > 0) return ['warn', `Everything works. ${several(health.underReplicatedPartitions, 'partition')} ${health.underReplicatedPartitions === 1 ? 'waits' : 'wait'} for a replica to catch up.`];
-  if (!health.healthy || health.problems.length > 0) return ['warn', 'Everything works, and something needs a look.'];
-  return ['good', 'All is well.'];
+  if (gone.length > 0)
+    return [
+      'warn',
+      `${gone.length === 1 ? `Node ${gone[0]} is` : `Nodes ${gone.join(', ')} are`} unreachable. The other nodes are serving all partitions.`,
+    ];
+  if (health.underReplicatedPartitions > 0)
+    return [
+      'warn',
+      `All partitions are available. ${several(health.underReplicatedPartitions, 'partition')} ${health.underReplicatedPartitions === 1 ? 'is' : 'are'} under-replicated.`,
+    ];
+  if (!health.healthy || health.problems.length > 0) return ['warn', 'All partitions are available, but some problems need attention.'];
+  return ['good', 'The cluster is healthy.'];
 }
 
 export function HealthScreen({ session }: { session: Session }) {
@@ -73,15 +106,26 @@ export function HealthScreen({ session }: { session: Session }) {
           const [mood, sentence] = verdict(picture);
           return (
             <>
-              <section class={`verdict ${mood}`} aria-label="Verdict">
+              <section class={`verdict ${mood}`} aria-label="Cluster status">
                 <Icon of={mood === 'good' ? 'good' : 'bad'} />
                 <p role="status">{sentence}</p>
                 <Copy label="Copy as text" text={() => report(picture, session)} />
               </section>
-              {picture.health.noControllerSinceMs !== null && <Notice mood="bad" title="No node leads the cluster"><Help since={picture.health.noControllerSinceMs} alert="GoQueueNoController" /></Notice>}
-              {picture.health.fencedBrokersSinceMs !== null && <Notice mood="warn" title={`Not heard of: ${picture.health.fencedBrokers.join(', ')}`}><Help since={picture.health.fencedBrokersSinceMs} alert="GoQueueDown" /></Notice>}
+              {picture.health.noControllerSinceMs !== null && <Notice mood="bad" title="No controller">
+                <Help since={picture.health.noControllerSinceMs} alert="GoQueueNoController" />
+              </Notice>}
+              {picture.health.fencedBrokersSinceMs !== null && <Notice
+                mood="warn"
+                title={`Unreachable: ${picture.health.fencedBrokers.join(', ')}`}
+              >
+                <Help since={picture.health.fencedBrokersSinceMs} alert="GoQueueDown" />
+              </Notice>}
               {picture.harmed.map((harm) => (
-                <Notice mood={harm.mood} title={`${harm.name}: ${several(harm.partitions, 'partition')} of ${several(harm.topics.length, 'topic')}`} key={harm.name}>
+                <Notice
+                  mood={harm.mood}
+                  title={`${harm.name}: ${several(harm.partitions, 'partition')} in ${several(harm.topics.length, 'topic')}`}
+                  key={harm.name}
+                >
                   <p>{harm.advice}</p>
                   <Help since={harm.since} alert={harm.alert} />
                   <p class="chips">
@@ -95,7 +139,10 @@ export function HealthScreen({ session }: { session: Session }) {
                   ['Nodes', `${picture.brokers.filter((broker) => broker.state === 'online').length} of ${picture.brokers.length} online`],
                   ['Topics', <a href={link(['topics'])}>{count(picture.cluster.topics)}</a>],
                   ['Partitions', count(picture.cluster.partitions)],
-                  ['Moving', picture.health.reassigningPartitions === 0 ? 'nothing' : several(picture.health.reassigningPartitions, 'partition')],
+                  [
+                    'Reassignments',
+                    picture.health.reassigningPartitions === 0 ? '0' : several(picture.health.reassigningPartitions, 'partition'),
+                  ],
                 ]}
               />
               <Traffic />
@@ -106,12 +153,27 @@ export function HealthScreen({ session }: { session: Session }) {
                 rowKey={(broker) => broker.node}
                 columns={[
                   { name: 'Node', cell: (broker) => <strong>{broker.node}</strong> },
-                  { name: 'State', cell: (broker) => <State mood={moodOf(broker)}>{broker.state === 'fenced' ? 'not heard of' : broker.draining ? 'draining' : broker.state}</State> },
+                  {
+                    name: 'State',
+                    cell: (broker) =>
+                      <State mood={moodOf(broker)}>
+                        {broker.state === 'fenced' ? 'unreachable' : broker.draining ? 'draining' : broker.state}
+                      </State>,
+                  },
                   { name: 'Role', cell: (broker) => (broker.controller ? 'controller' : broker.quorumRole ?? '–'), isExtra: true },
-                  ...(picture.heard.size > 0 ? [{ name: 'Last heard of', cell: (broker: Broker) => (picture.heard.has(broker.node) ? `${duration(picture.heard.get(broker.node) ?? 0)} ago` : '–'), isExtra: true }] : []),
-                  { name: 'Leads', cell: (broker) => count(broker.leaders), isFigure: true },
+                  ...(picture.heard.size > 0
+                    ? [
+                      {
+                        name: 'Last heartbeat',
+                        cell: (broker: Broker) =>
+                          (picture.heard.has(broker.node) ? `${duration(picture.heard.get(broker.node) ?? 0)} ago` : '–'),
+                        isExtra: true,
+                      },
+                    ]
+                    : []),
+                  { name: 'Leaders', cell: (broker) => count(broker.leaders), isFigure: true },
                   { name: 'Replicas', cell: (broker) => count(broker.replicas), isFigure: true },
-                  { name: 'Disk left', cell: (broker) => <DiskLeft broker={broker} />, isFigure: true },
+                  { name: 'Disk free', cell: (broker) => <DiskLeft broker={broker} />, isFigure: true },
                   { name: 'Version', cell: (broker) => <span title={broker.version ?? undefined}>{broker.version?.split('+')[0] ?? '–'}</span>, isExtra: true },
                   { name: 'Rack', cell: (broker) => broker.rack ?? '–', isExtra: true },
                   { name: 'Address', cell: (broker) => <code>{broker.httpEndpoint}</code>, isExtra: true },
@@ -119,11 +181,14 @@ export function HealthScreen({ session }: { session: Session }) {
               />
               {picture.health.problems.length > 0 && (
                 <>
-                  <h2>What to do</h2>
+                  <h2>Problems</h2>
                   <ul class="problems">{picture.health.problems.map((problem) => <li key={problem}>{problem}</li>)}</ul>
                 </>
               )}
-              {picture.changes.length > 0 && <><h2>Latest changes, as node {session.node} recorded them</h2><AuditTable entries={picture.changes} /></>}
+              {picture.changes.length > 0 && <>
+                <h2>Recent changes recorded by node {session.node}</h2>
+                <AuditTable entries={picture.changes} />
+              </>}
             </>
           );
         }}
@@ -133,7 +198,8 @@ export function HealthScreen({ session }: { session: Session }) {
 }
 
 /** Since when, and what to do about it. */
-const Help = ({ since, alert }: { since: number | null; alert: string }) => <p class="small">{since !== null && <>Since <Time at={since} />. </>}<a href={link(['runbook', alert])}>What to do: runbook</a></p>;
+const Help = ({ since, alert }: { since: number | null; alert: string }) =>
+  <p class="small">{since !== null && <>Since <Time at={since} />. </>}<a href={link(['runbook', alert])}>Open the runbook</a></p>;
 
 const DiskLeft = ({ broker: { diskFreeBytes: free, diskBytes: all } }: { broker: Broker }) => (free === null || !all ? <>–</> : <State mood={free < all / 10 ? 'bad' : free < all / 5 ? 'warn' : 'good'}>{bytes(free)}</State>);
 
@@ -148,11 +214,11 @@ function Traffic() {
   const now = (name: string) => count(Math.round(perSecond(name).at(-1) ?? 0));
   return (
     <Chart
-      title={`Messages a second through node ${data.node}`}
+      title={`Messages per second on node ${data.node}`}
       endMs={data.endMs}
       stepMs={data.stepMs}
       lines={[{ name: 'published', values: perSecond('messagesIn') }, { name: 'delivered to groups', values: perSecond('messagesDelivered') }]}
-      summary={`now ${now('messagesIn')} in, ${now('messagesDelivered')} out`}
+      summary={`current: ${now('messagesIn')} in, ${now('messagesDelivered')} out`}
     />
   );
 }
@@ -164,8 +230,9 @@ function report(picture: Picture, session: Session): string {
   return [
     `GoQueue ${session.version}, cluster ${picture.cluster.clusterId ?? 'not formed'}, ${new Date().toISOString()}`,
     verdict(picture)[1],
-    ...picture.harmed.map((harm) => `${harm.name}: ${harm.partitions} partitions of ${harm.topics.join(', ')}`),
-    ...picture.brokers.map((broker) => `${broker.node}: ${broker.state}, leads ${broker.leaders}, ${broker.replicas} replicas, version ${broker.version ?? 'unknown'}`),
+    ...picture.harmed.map((harm) => `${harm.name}: ${harm.partitions} partitions in ${harm.topics.join(', ')}`),
+    ...picture.brokers.map((broker) =>
+      `${broker.node}: ${broker.state}, ${broker.leaders} leaders, ${broker.replicas} replicas, version ${broker.version ?? 'unknown'}`),
     ...picture.health.problems,
   ].join('\n');
 }

@@ -25,7 +25,13 @@ interface Made {
   secret: string;
 }
 
-const roles: [string, string][] = [['admin', 'everything, keys included'], ['operator', 'topics, groups and nodes, no messages'], ['producer', 'publish to every topic'], ['consumer', 'read every topic'], ['viewer', 'see what there is, no messages']];
+const roles: [string, string][] = [
+  ['admin', 'full access, including API keys'],
+  ['operator', 'manage topics, groups and nodes; no access to messages'],
+  ['producer', 'publish to any topic'],
+  ['consumer', 'consume from any topic'],
+  ['viewer', 'view metadata; no access to messages'],
+];
 const [hour, day] = [3_600_000, 86_400_000];
 
 export function KeysScreen({ session }: { session: Session }) {
@@ -47,21 +53,26 @@ export function KeysScreen({ session }: { session: Session }) {
         <h1 tabIndex={-1}>API keys</h1>
         {mayChange && <button type="button" class="main" onClick={() => ask('new')}>New key</button>}
       </div>
-      {!session.authentication && <Notice mood="warn" title="Nobody is asked for a key now.">Everybody who reaches this cluster may do everything, until <code>auth.enabled</code> is on.</Notice>}
+      {!session.authentication && <Notice mood="warn" title="Authentication is disabled.">
+        Any client that can reach this cluster has full access. Set <code>auth.enabled</code> to require credentials.
+      </Notice>}
       <Loaded live={live}>
-        {(keys) => keys.length === 0 ? <Empty title="There is no key." command="goqueue key create billing --role producer --write billing.key" /> : (
+        {(keys) => keys.length === 0 ? <Empty
+          title="There are no API keys."
+          command="goqueue key create billing --role producer --write billing.key"
+        /> : (
           <div class="below">
             <Table
               label="API keys"
               rows={keys}
               rowKey={(key) => key.id}
               columns={[
-                { name: 'Key', cell: (key) => <code>{key.id}</code> },
+                { name: 'Key ID', cell: (key) => <code>{key.id}</code> },
                 { name: 'User', cell: (key) => <Said text={key.user} />, class: 'name' },
-                { name: 'Roles', cell: (key) => key.roles.join(', ') || 'what rules say', isExtra: true },
+                { name: 'Roles', cell: (key) => key.roles.join(', ') || 'none (ACLs only)', isExtra: true },
                 { name: 'Tenant', cell: (key) => key.tenant, isExtra: true },
-                { name: 'Made', cell: (key) => <Time at={key.createdMs} />, isExtra: true },
-                { name: 'Counts', cell: (key) => <Counts key={key.id} until={key.expiresMs} /> },
+                { name: 'Created', cell: (key) => <Time at={key.createdMs} />, isExtra: true },
+                { name: 'Valid', cell: (key) => <Counts key={key.id} until={key.expiresMs} /> },
                 ...(mayChange ? [{ name: 'Action', cell: (key: Key) => (
                   <span class="chips">
                     {key.certificate ? <span class="muted">certificate <Said text={key.certificate} /></span> : <button type="button" onClick={() => ask({ key, isRevoked: false })}>Rotate</button>}
@@ -80,7 +91,8 @@ export function KeysScreen({ session }: { session: Session }) {
   );
 }
 
-const Counts = ({ until }: { until: number | null }) => (until === null ? <>until revoked</> : until < Date.now() ? <State mood="calm">no more</State> : <>until <Time at={until} /></>);
+const Counts = ({ until }: { until: number | null }) =>
+  (until === null ? <>until revoked</> : until < Date.now() ? <State mood="calm">expired</State> : <>until <Time at={until} /></>);
 
 function NewKey({ close, done }: { close: () => void; done: (made: Made) => void }) {
   const [values, setValues] = useState({ user: '', tenant: '', certificate: '', days: '' });
@@ -89,20 +101,22 @@ function NewKey({ close, done }: { close: () => void; done: (made: Made) => void
   const body = { user: values.user, roles: given, tenant: values.tenant || undefined, certificate: values.certificate || undefined, lifetimeMs: values.days === '' ? undefined : Math.round(Number(values.days) * day) };
   return (
     <Dialog title="New API key" close={close}>
-      <Field label="User" hint="Whom the key stands for"><input {...text('user')} /></Field>
+      <Field label="User" hint="The user that this key authenticates"><input {...text('user')} /></Field>
       <fieldset class="roles">
         <legend>Roles</legend>
         {roles.map(([role, may]) => <label key={role}><input type="checkbox" checked={given.includes(role)} onChange={(event) => give(event.currentTarget.checked ? [...given, role] : given.filter((one) => one !== role))} /> <strong>{role}</strong> <span class="muted">{may}</span></label>)}
-        <small>Without a role it may do what rules say of the user.</small>
+        <small>Without a role, only ACLs grant access.</small>
       </fieldset>
       <div class="form">
-        <Field label="Counts for (days)" hint="empty: until it is revoked"><input type="number" min="0" step="any" {...text('days')} /></Field>
-        <Field label="Tenant" hint="empty: the default one"><input {...text('tenant')} /></Field>
-        <Field label="Common name" hint="of a client certificate instead of a secret"><input {...text('certificate')} /></Field>
+        <Field label="Expires in (days)" hint="Leave empty for no expiry">
+          <input type="number" min="0" step="any" {...text('days')} />
+        </Field>
+        <Field label="Tenant" hint="Leave empty for the default tenant"><input {...text('tenant')} /></Field>
+        <Field label="Common name" hint="Use a client certificate instead of a secret"><input {...text('certificate')} /></Field>
       </div>
       <div class="actions">
         <button type="button" onClick={close}>Cancel</button>
-        <Act name="Make the key" isReady={values.user !== ''} act={() => call<Made>('v1/admin/keys', { method: 'POST', body })} done={done} />
+        <Act name="Create key" isReady={values.user !== ''} act={() => call<Made>('v1/admin/keys', { method: 'POST', body })} done={done} />
       </div>
     </Dialog>
   );
@@ -111,26 +125,42 @@ function NewKey({ close, done }: { close: () => void; done: (made: Made) => void
 function Rotate({ of: { id, user }, close, done }: { of: Key; close: () => void; done: (made: Made) => void }) {
   const [hours, setHours] = useState('24');
   return (
-    <PlanDialog<Made> title={`Rotate the key of ${user}`} name="Make the new key" act={{ path: `v1/admin/keys/${part(id)}/rotate`, body: { overlapMs: Math.round(Number(hours) * hour) } }} close={close} done={done}>
-      <Field label="The old one still counts for (hours)" hint="as long as programs need to change over"><input type="number" min="0" step="any" value={hours} onInput={(event) => setHours(event.currentTarget.value)} /></Field>
+    <PlanDialog<Made>
+      title={`Rotate the key of ${user}`}
+      name="Rotate key"
+      act={{ path: `v1/admin/keys/${part(id)}/rotate`, body: { overlapMs: Math.round(Number(hours) * hour) } }}
+      close={close}
+      done={done}
+    >
+      <Field label="Keep the old key valid for (hours)" hint="Time for applications to switch to the new key">
+        <input type="number" min="0" step="any" value={hours} onInput={(event) => setHours(event.currentTarget.value)} />
+      </Field>
     </PlanDialog>
   );
 }
 
 const Revoke = ({ of: { id, user }, close }: { of: Key; close: () => void }) => (
-  <PlanDialog title={`Revoke the key of ${user}`} name="Revoke the key" isDangerous act={{ path: `v1/admin/keys/${part(id)}`, method: 'DELETE' }} close={close}>
-    <p>Nobody gets in with it from then on, and open connections end.</p>
+  <PlanDialog
+    title={`Revoke the key of ${user}`}
+    name="Revoke key"
+    isDangerous
+    act={{ path: `v1/admin/keys/${part(id)}`, method: 'DELETE' }}
+    close={close}
+  >
+    <p>The key can no longer be used to authenticate, and its open connections are closed.</p>
   </PlanDialog>
 );
 
 const Secret = ({ of: { key, secret }, close }: { of: Made; close: () => void }) => (
-  <Dialog title={`Key of ${key.user}`} close={close}>
-    {secret === '' ? <p>Client certificates of <Said text={key.certificate} /> stand for it: it has no secret.</p> : (
+  <Dialog title={`API key for ${key.user}`} close={close}>
+    {secret === '' ? <p>
+      This key has no secret. Client certificates with the common name <Said text={key.certificate} /> authenticate as this key.
+    </p> : (
       <>
-        <p>Take it along now: it is shown this once and kept nowhere.</p>
+        <p>Copy the key now. It is not stored and cannot be shown again.</p>
         <p class="command below"><code>{secret}</code><Copy text={secret} label="Copy" /></p>
       </>
     )}
-    <div class="actions"><button type="button" class="main" onClick={close}>I have it</button></div>
+    <div class="actions"><button type="button" class="main" onClick={close}>Done</button></div>
   </Dialog>
 );

@@ -33,7 +33,9 @@ function LetterTopics({ session }: { session: Session }) {
       <h1 tabIndex={-1}>Dead letters</h1>
       <Loaded live={live}>
         {(topics) =>
-          topics.length === 0 ? <Empty title="No group has ever given up a message."><p>What fails too often is kept here, with the reason.</p></Empty> : (
+          topics.length === 0 ? <Empty title="There are no dead letters.">
+            <p>Messages that are rejected or exhaust their delivery attempts appear here with the failure reason.</p>
+          </Empty> : (
             <>
               <Table label="Topics with dead letters" rows={topics} rowKey={(topic) => topic.topic} columns={topicColumns} />
               <div class="pages"><span>{several(topics.length, 'topic')}</span><SaveRows file="dead-letters" rows={topics} columns={topicColumns} /></div>
@@ -60,9 +62,30 @@ function Reasons({ topic, session }: { topic: string; session: Session }) {
         {({ reasons, ends, left }) => {
           const all = reasons.reduce((sum, reason) => sum + reason.letters, 0);
           const columns: Column<LetterReason>[] = [
-            { name: 'Reason', cell: (reason) => <a href={link(['topics', topic], { message: `${reason.example.partition}.${reason.example.offset}`, start: 'offset', partition: reason.example.partition, from: reason.example.offset })}><Said text={reason.reason || 'no reason was given'} /></a>, plain: (reason) => reason.reason, class: 'name' },
+            {
+              name: 'Reason',
+              cell: (reason) =>
+                <a href={link(
+                  ['topics', topic],
+                  {
+                    message: `${reason.example.partition}.${reason.example.offset}`,
+                    start: 'offset',
+                    partition: reason.example.partition,
+                    from: reason.example.offset,
+                  },
+                )}>
+                  <Said text={reason.reason || 'no reason given'} />
+                </a>,
+              plain: (reason) => reason.reason,
+              class: 'name',
+            },
             { name: 'Messages', cell: (reason) => count(reason.letters), plain: (reason) => reason.letters, isFigure: true },
-            { name: 'Given up by', cell: (reason) => <Said text={reason.group} />, plain: (reason) => reason.group },
+            {
+              name: 'Consumer group',
+              plainName: 'Given up by',
+              cell: (reason) => <Said text={reason.group} />,
+              plain: (reason) => reason.group,
+            },
             { name: 'First', cell: (reason) => <Time at={reason.firstMs} />, plain: (reason) => new Date(reason.firstMs), plainName: 'First (UTC)', isExtra: true },
             { name: 'Last', cell: (reason) => <Time at={reason.lastMs} />, plain: (reason) => new Date(reason.lastMs), plainName: 'Last (UTC)', isExtra: true },
             ...(session.console === 'write' ? [{ name: 'Action', cell: (reason: LetterReason) => reason.group !== '' && (
@@ -75,15 +98,24 @@ function Reasons({ topic, session }: { topic: string; session: Session }) {
           return (
             <>
               <div class="title">
-                <h1 tabIndex={-1}>Dead letters of {sourceOf(topic)}</h1>
-                <span class="muted">{several(all, 'message')}{left > 0 && ' at least'}</span>
+                <h1 tabIndex={-1}>Dead letters from {sourceOf(topic)}</h1>
+                <span class="muted">{several(all, 'message')}{left > 0 && ' or more'}</span>
                 {session.console === 'write' && all > 0 && <button type="button" class="main" onClick={() => choose({ letters: all, ends })}>Redrive all {count(all)}</button>}
               </div>
-              {left > 0 && <Notice mood="calm" title={`${count(left)} offsets were not looked at yet.`}>There are more than can be read at once; those that are shown are the oldest.</Notice>}
-              {reasons.length === 0 ? <Empty title="Nothing is left here."><p>What was given up was sent again, or retention removed it.</p></Empty> : (
+              {left > 0 && <Notice mood="calm" title={`${count(left)} offsets have not been scanned yet.`}>
+                There are too many dead letters for one scan. The oldest ones are shown.
+              </Notice>}
+              {reasons.length === 0 ? <Empty title="No dead letters remain.">
+                <p>They were redriven, discarded or removed by retention.</p>
+              </Empty> : (
                 <div class="below">
                   <Table label="Reasons" rows={reasons} rowKey={(reason) => JSON.stringify([reason.reason, reason.group, reason.source])} columns={columns} />
-                  <div class="pages"><span>{several(reasons.length, 'reason')}</span><a href={link(['letters', topic, 'single'])}>One by one</a><a href={link(['topics', topic])}>The messages</a><SaveRows file={topic} rows={reasons} columns={columns} /></div>
+                  <div class="pages">
+                    <span>{several(reasons.length, 'reason')}</span>
+                    <a href={link(['letters', topic, 'single'])}>Select individually</a>
+                    <a href={link(['topics', topic])}>Browse the dead-letter topic</a>
+                    <SaveRows file={topic} rows={reasons} columns={columns} />
+                  </div>
                 </div>
               )}
             </>

@@ -16,7 +16,7 @@ const hexRows = 256;
 
 type View = 'schema' | 'json' | 'text' | 'hex';
 
-const titles: Record<View, string> = { schema: 'By schema', json: 'JSON', text: 'Text', hex: 'Hex' };
+const titles: Record<View, string> = { schema: 'Decoded', json: 'JSON', text: 'Text', hex: 'Hex' };
 
 interface Decoded {
   schemaId: number;
@@ -35,7 +35,11 @@ export function MessageDetail({ topic, id, mayPublish, back }: { topic: string; 
       <p class="up"><a href={back} data-back>Close</a></p>
       <Loaded live={live}>
         {({ messages: [message] }) =>
-          message?.offset === Number(offset) ? <Content topic={topic} message={message} place={place} mayPublish={mayPublish} /> : <Empty title="There is no message at this offset (any more)."><p>It was removed by retention or compaction, has expired, or the offset holds a record of the broker's own.</p></Empty>
+          message?.offset === Number(offset)
+            ? <Content topic={topic} message={message} place={place} mayPublish={mayPublish} />
+            : <Empty title="There is no message at this offset.">
+              <p>The message has expired or was removed by retention or compaction, or the offset holds an internal record.</p>
+            </Empty>
         }
       </Loaded>
     </section>
@@ -65,13 +69,13 @@ function Content({ topic, message, place, mayPublish }: { topic: string; message
       />
       <div class="title">
         <h2>Value</h2>
-        <div class="choice" role="group" aria-label="Shown as">
+        <div class="choice" role="group" aria-label="Display format">
           {([...(decoded?.data ? ['schema' as const] : []), 'json', 'text', 'hex'] as const).map((view) => <button type="button" aria-pressed={chosen === view} onClick={() => choose(view)} key={view}>{titles[view]}</button>)}
         </div>
       </div>
       <p class="small muted">
-        {chosen === suited ? visible(why) : 'As you chose.'}
-        {message.truncated && ` These are the first ${bytes(previewBytes)} of ${bytes(message.valueSize)}; the download has all.`}
+        {chosen === suited ? visible(why) : 'Shown in the selected format.'}
+        {message.truncated && ` Showing the first ${bytes(previewBytes)} of ${bytes(message.valueSize)}. Download the value to see all of it.`}
       </p>
       {chosen === 'schema' && decoded?.data ? <Coloured lines={indentJson(decoded.data.json) ?? [[{ kind: 'text', text: decoded.data.json }]]} /> : <Value message={message} view={chosen} />}
       <div class="actions left">
@@ -79,7 +83,7 @@ function Content({ topic, message, place, mayPublish }: { topic: string; message
         {message.value && !message.truncated && <Copy text={message.value} label="Copy value" />}
         {mayPublish && message.valueBase64 === undefined && !message.truncated && <button type="button" onClick={() => setCopying(true)}>Publish an edited copy</button>}
         {isCopying && <PublishDialog topic={topic} original={message} close={() => setCopying(false)} />}
-        <a class="button" href={link(['find'], { what: `${topic}/${message.partition}/${message.offset}` })}>What happened to it?</a>
+        <a class="button" href={link(['find'], { what: `${topic}/${message.partition}/${message.offset}` })}>View state and trace</a>
         <Copy text={() => `curl '${new URL(address(place, { offset: message.offset, limit: 1 }), document.baseURI)}'`} label="Copy as curl" />
       </div>
       <h2>Headers</h2>
@@ -105,20 +109,35 @@ function useDecoded(message: Message, where: string): Live<Decoded> | undefined 
 }
 
 function viewOf(message: Message, decoded: Live<Decoded> | undefined): [View, string] {
-  if (decoded?.data) return ['schema', `As ${decoded.data.version ? `${decoded.data.version.subject} version ${decoded.data.version.version}` : `schema ${decoded.data.schemaId}`} reads it (${decoded.data.schemaType}).`];
-  if (message.valueBase64 !== undefined || decoded) return ['hex', decoded?.failure ? `As hex, because its schema cannot read it: ${decoded.failure.problem.detail}` : 'As hex, because it is not text.'];
-  return message.value && indentJson(message.value) ? ['json', 'As JSON, because it reads as that. All digits are as they were sent.'] : ['text', 'As text.'];
+  if (decoded?.data)
+    return [
+      'schema',
+      `Decoded with ${decoded.data.version ? `${decoded.data.version.subject} version ${decoded.data.version.version}` : `schema ${decoded.data.schemaId}`} (${decoded.data.schemaType}).`,
+    ];
+  if (message.valueBase64 !== undefined || decoded)
+    return [
+      'hex',
+      decoded?.failure
+        ? `Shown as hex because schema decoding failed: ${decoded.failure.problem.detail}`
+        : 'Shown as hex because the value is not text.',
+    ];
+  return message.value && indentJson(message.value)
+    ? ['json', 'Shown as JSON. Numbers keep their original precision.']
+    : ['text', 'Shown as text.'];
 }
 
 function Value({ message, view }: { message: Message; view: View }) {
-  if (message.value === null) return <p class="muted">None: a tombstone. Under compaction it deletes the key.</p>;
+  if (message.value === null) return <p class="muted">Null value (tombstone). In a compacted topic, it deletes the key.</p>;
   if (view === 'hex') {
     const content = message.valueBase64 !== undefined ? fromBase64(message.valueBase64) : new TextEncoder().encode(message.value);
-    return <pre class="value" tabIndex={0}>{hexLines(content, hexRows).join('\n')}{content.length > hexRows * 16 && `\n… the first ${hexRows * 16} bytes`}</pre>;
+    return <pre class="value" tabIndex={0}>
+      {hexLines(content, hexRows).join('\n')}
+      {content.length > hexRows * 16 && `\n… showing the first ${hexRows * 16} bytes`}
+    </pre>;
   }
   const text = message.value ?? new TextDecoder().decode(fromBase64(message.valueBase64 ?? ''));
   const lines = view === 'json' ? indentJson(text) : null;
-  if (view === 'json' && !lines) return <><p class="small">This is not JSON.</p><Plain text={text} /></>;
+  if (view === 'json' && !lines) return <><p class="small">The value is not valid JSON.</p><Plain text={text} /></>;
   return lines ? <Coloured lines={lines} /> : <Plain text={text} />;
 }
 

@@ -54,8 +54,8 @@ export function Messages({ topic, route, session, total }: { topic: Topic; route
           {topic.partitions.map((one) => <option value={String(one.partition)} key={one.partition}>Partition {one.partition}</option>)}
         </select>
         <Search label="Key" value={key} onSearch={(value) => set({ key: value })} class="short" />
-        <Search label="Header, or name=value" value={header} onSearch={(value) => set({ header: value })} class="short" />
-        <Search label="Text in the value" value={text} onSearch={(value) => set({ text: value })} />
+        <Search label="Header name[=value]" value={header} onSearch={(value) => set({ header: value })} class="short" />
+        <Search label="Value contains" value={text} onSearch={(value) => set({ text: value })} />
       </div>
       {failure && <FailureNotice failure={failure} retry={again} />}
       {found?.unread.map((one) => <Notice mood="warn" title={`Partition ${one.partition} could not be read.`} key={one.partition}>{one.detail}</Notice>)}
@@ -70,7 +70,11 @@ export function Messages({ topic, route, session, total }: { topic: Topic; route
               selected={selected}
               columns={[
                 { name: 'Time', cell: (message) => <a href={changed(route, { message: idOf(message) })}><Time at={message.timestamp} hasMillis /></a> },
-                { name: isSplit ? 'Place' : 'Offset', cell: (message) => (isSplit ? `${message.partition} / ${message.offset}` : message.offset), isFigure: true },
+                {
+                  name: isSplit ? 'Partition / offset' : 'Offset',
+                  cell: (message) => (isSplit ? `${message.partition} / ${message.offset}` : message.offset),
+                  isFigure: true,
+                },
                 { name: 'Key', cell: (message) => <Said text={message.keyBase64 ?? message.key} />, class: 'key' },
                 { name: 'Size', cell: (message) => bytes(message.valueSize), isFigure: true, isExtra: true },
                 { name: 'Value', cell: (message) => <Preview message={message} />, class: 'preview' },
@@ -78,13 +82,21 @@ export function Messages({ topic, route, session, total }: { topic: Topic; route
             />
           )}
           {found?.messages.length === 0 && !isBusy && (
-            isFiltered ? <Empty title={found.left > 0 ? 'Nothing found so far.' : 'No message fits.'} />
-            : <Empty title="There is no message here." command={`goqueue produce ${topic.name} -m hello`} />
+            isFiltered ? <Empty title={found.left > 0 ? 'No matches so far.' : 'No matching messages.'} />
+            : <Empty title="There are no messages." command={`goqueue produce ${topic.name} -m hello`} />
           )}
           <div class="pages" role="status">
-            {isBusy ? 'Searching…' : found && (isFiltered ? `Searched ${count(found.seen)} of ${count(found.seen + found.left)}` : several(found.messages.length, 'message'))}
-            {!isBusy && found?.cursor && <button type="button" onClick={more}>{isFiltered ? 'Search on' : 'Show more'}</button>}
-            {!isBusy && found && found.messages.length > 0 && <Act name="Save as CSV" isPlain act={() => saveMessages(topic.name, question, found.messages)} />}
+            {isBusy
+              ? 'Searching…'
+              : found && (isFiltered
+                ? `Searched ${count(found.seen)} of ${count(found.seen + found.left)} offsets`
+                : several(found.messages.length, 'message'))}
+            {!isBusy && found?.cursor && <button type="button" onClick={more}>{isFiltered ? 'Continue searching' : 'Show more'}</button>}
+            {!isBusy && found && found.messages.length > 0 && <Act
+              name="Export CSV"
+              isPlain
+              act={() => saveMessages(topic.name, question, found.messages)}
+            />}
           </div>
         </div>
         {selected && <MessageDetail topic={topic.name} id={selected} mayPublish={session.console === 'write'} back={changed(route, { message: undefined })} key={selected} />}
@@ -94,7 +106,9 @@ export function Messages({ topic, route, session, total }: { topic: Topic; route
 }
 
 const Preview = ({ message }: { message: Message }) =>
-  message.value === null ? <span class="muted">none: a tombstone</span> : message.valueBase64 ? <span class="muted">binary</span> : <><Said text={message.value} />{message.truncated && '…'}</>;
+  message.value === null
+    ? <span class="muted">null (tombstone)</span>
+    : message.valueBase64 ? <span class="muted">binary</span> : <><Said text={message.value} />{message.truncated && '…'}</>;
 
 /** One page after the other, each from where the last one ended. Nothing that is shown moves by itself. */
 function useSearch(question: string) {

@@ -22,19 +22,21 @@ export function PartitionTable({ topic, session }: { topic: Topic; session: Sess
         rowKey={(partition) => String(partition.partition)}
         columns={[
           { name: 'Partition', cell: (partition) => <a href={link(['topics', topic.name], { partition: partition.partition })}>{partition.partition}</a>, isFigure: true },
-          { name: 'Leader', cell: (partition) => partition.leader ?? <State mood="bad">nobody</State> },
+          { name: 'Leader', cell: (partition) => partition.leader ?? <State mood="bad">none</State> },
           {
-            name: 'In sync',
+            name: 'In-sync replicas',
             cell: (partition) => {
               const missing = partition.replicas.filter((node) => !partition.inSync.includes(node));
-              return missing.length === 0 ? <State mood="good">all {partition.replicas.length}</State> : <State mood="warn">without {missing.join(', ')}</State>;
+              return missing.length === 0
+                ? <State mood="good">all {partition.replicas.length}</State>
+                : <State mood="warn">missing {missing.join(', ')}</State>;
             },
           },
           { name: 'Replicas', cell: (partition) => partition.replicas.join(', '), isExtra: true },
-          { name: 'Leaderships', cell: (partition) => count(partition.leaderEpoch + 1), isFigure: true, isExtra: true },
+          { name: 'Leader epoch', cell: (partition) => count(partition.leaderEpoch), isFigure: true, isExtra: true },
           ...(mayChange ? [{ name: 'Action', cell: (partition: Partition) => (
             <span class="chips">
-              {mayLead && <button type="button" onClick={() => ask({ act: 'lead', partition })}>Hand over</button>}
+              {mayLead && <button type="button" onClick={() => ask({ act: 'lead', partition })}>Transfer leader</button>}
               <button type="button" class="danger" onClick={() => ask({ act: 'delete', partition })}>Delete messages</button>
             </span>
           ), isExtra: true }] : []),
@@ -52,8 +54,14 @@ function AddPartitions({ topic, close }: { topic: Topic; close: () => void }) {
   const [total, setTotal] = useState(String(based.partitions.length * 2));
   return (
     <PlanDialog title={`Add partitions to ${based.name}`} name={`Add ${several(Math.max(0, Number(total) - based.partitions.length), 'partition')}`} act={{ path: `v1/topics/${part(based.name)}/partitions`, body: { total: Number(total) } }} close={close}>
-      <p>It has {several(based.partitions.length, 'partition')}. Some keys go to the new ones from then on, while their older messages stay where they are: readers that know nothing of it may get the newer first. Partitions cannot be taken away again.</p>
-      <Field label="Partitions in all"><input type="number" min={based.partitions.length + 1} value={total} onInput={(event) => setTotal(event.currentTarget.value)} /></Field>
+      <p>
+        The topic has {several(based.partitions.length, 'partition')}. Some keys will map to the new partitions, while their existing
+        messages stay in the old ones. Consumers that read partitions directly can receive a key's newer messages first. Partitions cannot
+        be removed.
+      </p>
+      <Field label="Total partitions">
+        <input type="number" min={based.partitions.length + 1} value={total} onInput={(event) => setTotal(event.currentTarget.value)} />
+      </Field>
     </PlanDialog>
   );
 }
@@ -61,8 +69,16 @@ function AddPartitions({ topic, close }: { topic: Topic; close: () => void }) {
 function HandOver({ topic, partition, close }: { topic: string; partition: Partition; close: () => void }) {
   const others = partition.inSync.filter((node) => node !== partition.leader);
   const [to, setTo] = useState(others[0]);
-  return to === undefined ? <Dialog title={`Leader of ${topic}/${partition.partition}`} close={close}><p>No other replica is in sync, so nobody can take over without losing messages.</p><div class="actions"><button type="button" onClick={close}>Close</button></div></Dialog> : (
-    <PlanDialog title={`Leader of ${topic}/${partition.partition}`} name={`Hand over to ${to}`} act={{ path: 'v1/admin/transfer-leader', body: { topic, partition: partition.partition, to } }} close={close}>
+  return to === undefined ? <Dialog title={`Leader of ${topic}/${partition.partition}`} close={close}>
+    <p>No other replica is in sync, so leadership cannot be transferred without losing messages.</p>
+    <div class="actions"><button type="button" onClick={close}>Close</button></div>
+  </Dialog> : (
+    <PlanDialog
+      title={`Leader of ${topic}/${partition.partition}`}
+      name={`Transfer to ${to}`}
+      act={{ path: 'v1/admin/transfer-leader', body: { topic, partition: partition.partition, to } }}
+      close={close}
+    >
       <Field label="New leader"><select value={to} onChange={(event) => setTo(event.currentTarget.value)}>{others.map((node) => <option key={node}>{node}</option>)}</select></Field>
     </PlanDialog>
   );
@@ -79,12 +95,23 @@ function DeleteMessages({ topic, partition, close }: { topic: string; partition:
     plan({ path: `${path}/messages`, method: 'DELETE', query: { before: end } });
   };
   return (
-    <Dialog title={`Delete messages of ${place}`} close={close}>
-      <Field label="First offset that is kept" hint="empty: none, all that is there now goes"><input inputMode="numeric" value={before} spellcheck={false} autocomplete="off" onInput={(event) => { setBefore(event.currentTarget.value.trim()); plan(undefined); }} /></Field>
-      {act ? <><p>They are gone for good, for every group.</p><Planned act={act} name={`Delete messages of ${place}`} isDangerous written={topic} close={close} /></> : (
+    <Dialog title={`Delete messages from ${place}`} close={close}>
+      <Field label="First offset to keep" hint="Leave empty to delete all current messages">
+        <input
+          inputMode="numeric"
+          value={before}
+          spellcheck={false}
+          autocomplete="off"
+          onInput={(event) => { setBefore(event.currentTarget.value.trim()); plan(undefined); }}
+        />
+      </Field>
+      {act ? <>
+        <p>The messages are deleted permanently for all consumer groups.</p>
+        <Planned act={act} name={`Delete messages from ${place}`} isDangerous written={topic} close={close} />
+      </> : (
         <div class="actions">
           <button type="button" onClick={close}>Cancel</button>
-          <Act name="Show the plan" act={look} />
+          <Act name="Preview changes" act={look} />
         </div>
       )}
     </Dialog>

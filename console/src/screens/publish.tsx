@@ -18,10 +18,16 @@ export function PublishDialog({ topic, original, close }: { topic: string; origi
   };
   return (
     <Dialog title={original ? `Publish a copy to ${topic}` : `Publish to ${topic}`} close={close}>
-      <Field label="Key" hint="Messages of one key keep their order. May be empty."><input value={key} spellcheck={false} onInput={(event) => setKey(event.currentTarget.value)} /></Field>
+      <Field label="Key" hint="Optional. Messages with the same key are stored in order.">
+        <input value={key} spellcheck={false} onInput={(event) => setKey(event.currentTarget.value)} />
+      </Field>
       <Field label="Value"><textarea rows={8} value={value} spellcheck={false} onInput={(event) => setValue(event.currentTarget.value)} /></Field>
-      <Field label="Headers" hint="name: value, one a line"><textarea rows={2} value={headers} spellcheck={false} onInput={(event) => setHeaders(event.currentTarget.value)} /></Field>
-      <Field label="Deliver after" hint="10m, 2h; empty: now"><input value={delay} spellcheck={false} onInput={(event) => setDelay(event.currentTarget.value)} /></Field>
+      <Field label="Headers" hint="One name: value pair per line">
+        <textarea rows={2} value={headers} spellcheck={false} onInput={(event) => setHeaders(event.currentTarget.value)} />
+      </Field>
+      <Field label="Delay" hint="For example 10m or 2h. Leave empty to deliver immediately.">
+        <input value={delay} spellcheck={false} onInput={(event) => setDelay(event.currentTarget.value)} />
+      </Field>
       <div class="actions">
         <button type="button" onClick={close}>Cancel</button>
         <Act name={`Publish to ${topic}`} act={send} done={close} />

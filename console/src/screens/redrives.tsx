@@ -17,15 +17,15 @@ export function Redrives({ topic, session }: { topic?: string; session: Session 
   if (shown.length === 0 && !live.failure) return null;
   const columns: Column<Redrive>[] = [
     { name: 'Redrive', cell: (one) => <>{one.id}: {one.discard && 'discard '}<Said text={one.choice} /></> },
-    ...(topic ? [] : [{ name: 'Dead letters', cell: (one: Redrive) => one.topic, class: 'name' }]),
+    ...(topic ? [] : [{ name: 'Dead-letter topic', cell: (one: Redrive) => one.topic, class: 'name' }]),
     { name: 'State', cell: (one) => <State mood={moods[one.state]}>{one.state}</State> },
-    { name: 'Done', cell: (one) => <Progress redrive={one} />, isFigure: true },
-    { name: 'Changed', cell: (one) => <Time at={one.changedMs} />, isExtra: true },
+    { name: 'Progress', cell: (one) => <Progress redrive={one} />, isFigure: true },
+    { name: 'Updated', cell: (one) => <Time at={one.changedMs} />, isExtra: true },
     ...(session.console === 'write' ? [{ name: 'Action', cell: (one: Redrive) => <Actions redrive={one} done={live.retry} /> }] : []),
   ];
   return (
     <>
-      <h2>Sent again and discarded</h2>
+      <h2>Redrives and discards</h2>
       <Loaded live={live}>{() => <Table label="Redrives" rows={shown} rowKey={(one) => String(one.id)} columns={columns} />}</Loaded>
     </>
   );
@@ -44,7 +44,7 @@ const Actions = ({ redrive, done }: { redrive: Redrive; done: () => void }) => {
   return (
     <span class="chips">
       {redrive.state === 'running' && <Act name="Pause" isPlain act={act('pause')} done={done} />}
-      {(redrive.state === 'paused' || redrive.state === 'failed') && <Act name="Go on" isPlain act={act('start')} done={done} />}
+      {(redrive.state === 'paused' || redrive.state === 'failed') && <Act name="Resume" isPlain act={act('start')} done={done} />}
       {(redrive.state === 'running' || redrive.state === 'paused') && <Act name="Cancel" isPlain act={act()} done={done} />}
     </span>
   );
@@ -70,9 +70,17 @@ export function DiscardDialog({ topic, reason, letters, ends, only, close }: Cho
   const plan = useLive('discard', (signal) => call<Redrive>('v1/redrives', { method: 'POST', body: { topic, ends, letters: only, discard: true, ...(reason && { reason: reason.reason, givenUpBy: reason.group || undefined }) }, signal }), 0);
   return (
     <Dialog title={`Discard ${several(letters, 'message')}`} close={close}>
-      {reason && <p>Those that <Said text={reason.group} /> gave up because: <Said text={reason.reason} /></p>}
-      <Loaded live={plan}>{({ letters }) => <p role="status">{several(letters, 'message')} {letters === 1 ? 'is' : 'are'} done with: nobody gets {letters === 1 ? 'it' : 'them'} again. Letters that come from now on stay.</p>}</Loaded>
-      <Field label={`Write ${source} to go on`}><input value={typed} spellcheck={false} autocomplete="off" onInput={(event) => setTyped(event.currentTarget.value)} /></Field>
+      {reason && <p>Dead-lettered by <Said text={reason.group} /> with reason: <Said text={reason.reason} /></p>}
+      <Loaded live={plan}>
+        {({ letters }) =>
+          <p role="status">
+            {several(letters, 'message')} will be discarded permanently and cannot be redriven. Dead letters that arrive later are not
+            affected.
+          </p>}
+      </Loaded>
+      <Field label={`Type ${source} to confirm`}>
+        <input value={typed} spellcheck={false} autocomplete="off" onInput={(event) => setTyped(event.currentTarget.value)} />
+      </Field>
       <div class="actions">
         <button type="button" onClick={close}>Cancel</button>
         <Act name={`Discard ${several(plan.data?.letters ?? letters, 'message')}`} isDangerous isReady={typed === source && (plan.data?.letters ?? 0) > 0} act={() => call(`v1/redrives/${plan.data?.id}/start`, { method: 'POST', body: {} })} done={close} />
@@ -95,23 +103,33 @@ export function RedriveDialog({ topic, reason, letters, ends, only, close }: Cho
   };
   return (
     <Dialog title={`Redrive ${several(letters, 'message')}`} close={close}>
-      {reason && <p>Those that <Said text={reason.group} /> gave up because: <Said text={reason.reason} /></p>}
-      <p class="muted">Back in {source} every group gets them again, not only the one that gave them up. Letters that come from now on stay.</p>
-      <Field label="To topic" hint={`Empty: back to ${source}`}><input value={to} spellcheck={false} onInput={change(setTo)} /></Field>
-      <Field label="Messages a second" hint="Empty: as fast as they are stored"><input type="number" min="0.01" step="any" value={rate} onInput={change(setRate)} /></Field>
+      {reason && <p>Dead-lettered by <Said text={reason.group} /> with reason: <Said text={reason.reason} /></p>}
+      <p class="muted">
+        Every consumer group of {source} receives the redriven messages, not only the group that dead-lettered them. Dead letters that
+        arrive later are not affected.
+      </p>
+      <Field label="Target topic" hint={`Leave empty to redrive to ${source}`}>
+        <input value={to} spellcheck={false} onInput={change(setTo)} />
+      </Field>
+      <Field label="Messages per second" hint="Leave empty for no limit">
+        <input type="number" min="0.01" step="any" value={rate} onInput={change(setRate)} />
+      </Field>
       {plan && (
         <ul class="changes" aria-label="Plan">
           {plan.targets.map((target) => <li key={target.topic}>{several(target.letters, 'message')} to <ins>{target.topic}</ins></li>)}
-          {plan.letters === 0 && <li>Nothing is sent.</li>}
-          {plan.tooOften > 0 && <li>{several(plan.tooOften, 'message')} stay: sent again too often before <Act name="Plan with these too" isPlain act={() => look({ maxRedrives: anyNumber })} /></li>}
-          {plan.unread > 0 && <li>{several(plan.unread, 'offset')} were not looked at: make another plan for them later</li>}
+          {plan.letters === 0 && <li>No messages will be redriven.</li>}
+          {plan.tooOften > 0 && <li>
+            {several(plan.tooOften, 'message')} skipped: redrive limit
+            reached <Act name="Include skipped messages" isPlain act={() => look({ maxRedrives: anyNumber })} />
+          </li>}
+          {plan.unread > 0 && <li>{several(plan.unread, 'offset')} not scanned: run another redrive afterwards</li>}
         </ul>
       )}
       <div class="actions">
         <button type="button" onClick={close}>Close</button>
-        {plan && <button type="button" onClick={() => setPlan(undefined)}>Plan again</button>}
+        {plan && <button type="button" onClick={() => setPlan(undefined)}>Back</button>}
         {plan ? <Act key="do" name={`Redrive ${several(plan.letters, 'message')} to ${plan.targets.length > 1 ? `${plan.targets.length} topics` : plan.targets[0]?.topic ?? source}`} isReady={plan.letters > 0} act={() => call(`v1/redrives/${plan.id}/start`, { method: 'POST', body: {} })} done={close} />
-          : <Act key="look" name="Show the plan" act={() => look()} />}
+          : <Act key="look" name="Preview changes" act={() => look()} />}
       </div>
     </Dialog>
   );

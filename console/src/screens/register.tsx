@@ -26,13 +26,37 @@ export function NewVersion({ subject, based, close }: { subject?: string; based?
   };
   return (
     <Dialog title={subject ? `New version of ${subject}` : 'Register a schema'} close={close}>
-      {!subject && <Field label="Subject" hint="orders-value for the values of topic orders"><input value={name} spellcheck={false} autocomplete="off" onInput={(event) => edit(() => setName(event.currentTarget.value.trim()))} /></Field>}
-      {!subject && <Field label="Language"><select value={type} onChange={(event) => edit(() => setType(event.currentTarget.value))}>{['AVRO', 'JSON', 'PROTOBUF'].map((one) => <option key={one}>{one}</option>)}</select></Field>}
+      {!subject && <Field label="Subject" hint="For example, orders-value for the values of topic orders">
+        <input
+          value={name}
+          spellcheck={false}
+          autocomplete="off"
+          onInput={(event) => edit(() => setName(event.currentTarget.value.trim()))}
+        />
+      </Field>}
+      {!subject && <Field label="Schema type">
+        <select value={type} onChange={(event) => edit(() => setType(event.currentTarget.value))}>
+          {['AVRO', 'JSON', 'PROTOBUF'].map((one) => <option key={one}>{one}</option>)}
+        </select>
+      </Field>}
       <Field label="Schema"><textarea rows={12} value={schema} spellcheck={false} onInput={(event) => edit(() => setSchema(event.currentTarget.value))} /></Field>
-      {check && <Notice mood={check.is_compatible ? 'good' : 'bad'} title={check.is_compatible ? 'It fits the versions before.' : 'It does not fit the versions before.'}>{check.messages?.length ? <ul>{check.messages.map((text) => <li key={text}>{visible(text)}</li>)}</ul> : undefined}</Notice>}
+      {check && <Notice
+        mood={check.is_compatible ? 'good' : 'bad'}
+        title={check.is_compatible
+          ? 'The schema is compatible with earlier versions.'
+          : 'The schema is not compatible with earlier versions.'}
+      >
+        {check.messages?.length ? <ul>{check.messages.map((text) => <li key={text}>{visible(text)}</li>)}</ul> : undefined}
+      </Notice>}
       <div class="actions">
         <button type="button" onClick={close}>Cancel</button>
-        {subject && <Act name="Check" isPlain isReady={schema.trim() !== ''} act={async () => setCheck(await call(`schemas/compatibility/subjects/${part(name)}/versions?verbose=true`, { method: 'POST', body }))} />}
+        {subject && <Act
+          name="Check compatibility"
+          isPlain
+          isReady={schema.trim() !== ''}
+          act={async () =>
+            setCheck(await call(`schemas/compatibility/subjects/${part(name)}/versions?verbose=true`, { method: 'POST', body }))}
+        />}
         <Act name="Register" isReady={name !== '' && schema.trim() !== '' && check?.is_compatible !== false} act={() => call(`schemas/subjects/${part(name)}/versions`, { method: 'POST', body })} done={() => { close(); go(link(['schemas', name])); }} />
       </div>
     </Dialog>
@@ -45,7 +69,11 @@ export function Compatibility({ subject, now, close }: { subject: string; now?: 
   const [level, setLevel] = useState(now ?? 'BACKWARD');
   return (
     <PlanDialog title={`Compatibility of ${subject}`} name={`Change to ${level}`} act={{ path: `schemas/config/${part(subject)}`, method: 'PUT', body: { compatibility: level } }} close={close}>
-      <Field label="New versions have to be"><select value={level} onChange={(event) => setLevel(event.currentTarget.value)}>{levels.map((one) => <option key={one}>{one}</option>)}</select></Field>
+      <Field label="Compatibility level">
+        <select value={level} onChange={(event) => setLevel(event.currentTarget.value)}>
+          {levels.map((one) => <option key={one}>{one}</option>)}
+        </select>
+      </Field>
     </PlanDialog>
   );
 }

@@ -44,28 +44,35 @@ export function ResetDialog({ group, close }: { group: Group; close: () => void 
   const isAsked = target === 'earliest' || target === 'latest' || value !== '';
   const again = plan?.reduce((total, one) => total + Math.max(0, (one.from ?? 0) - one.to), 0) ?? 0;
   const skipped = plan?.reduce((total, one) => total + Math.max(0, one.to - (one.from ?? 0)), 0) ?? 0;
-  const what = [again > 0 && `${several(again, 'offset')} again`, skipped > 0 && `leave out ${several(skipped, 'offset')}`].filter(Boolean).join(', ');
+  const what = [
+    again > 0 && `replay ${several(again, 'offset')}`,
+    skipped > 0 && `skip ${several(skipped, 'offset')}`,
+  ].filter(Boolean).join(', ');
   const edit = (change: () => void) => {
     change();
     setPlan(undefined);
   };
   return (
     <Dialog title={`Reset offsets of ${group.group}`} close={close}>
-      {group.members.length > 0 && <p>It is paused while it moves. Its {several(group.members.length, 'member')} {group.members.length === 1 ? 'goes' : 'go'} on from there.</p>}
+      {group.members.length > 0 && <p>
+        The group is paused during the reset. Its {several(group.members.length, 'member')} will resume from the new offsets.
+      </p>}
       <Field label="Topic"><select value={topic} onChange={(event) => edit(() => setTopic(event.currentTarget.value))}>{topics.map((name) => <option key={name}>{name}</option>)}</select></Field>
-      <Field label="Go on at">
+      <Field label="Reset to">
         <select value={target} onChange={(event) => edit(() => { setTarget(event.currentTarget.value as Target); setValue(''); })}>
-          <option value="time">a time</option>
-          <option value="earliest">the oldest message</option>
-          <option value="latest">the end: only what comes from now on</option>
-          <option value="offset">an offset</option>
-          <option value="shift">so many offsets further or back</option>
-          <option value="group">where another group is</option>
+          <option value="time">Timestamp</option>
+          <option value="earliest">Earliest offset</option>
+          <option value="latest">Latest offset (new messages only)</option>
+          <option value="offset">Specific offset</option>
+          <option value="shift">Shift by a number of offsets</option>
+          <option value="group">Offsets of another group</option>
         </select>
       </Field>
       {target === 'time' && <Field label="Time (local)"><input type="datetime-local" step="1" value={value} onInput={(event) => edit(() => setValue(event.currentTarget.value))} /></Field>}
       {target === 'offset' && <Field label="Offset"><input inputMode="numeric" value={value} onInput={(event) => edit(() => setValue(event.currentTarget.value))} /></Field>}
-      {target === 'shift' && <Field label="Offsets in each partition" hint="-100: the last hundred again"><input type="number" value={value} onInput={(event) => edit(() => setValue(event.currentTarget.value))} /></Field>}
+      {target === 'shift' && <Field label="Shift per partition" hint="For example, -100 replays the last 100 offsets">
+        <input type="number" value={value} onInput={(event) => edit(() => setValue(event.currentTarget.value))} />
+      </Field>}
       {target === 'group' && <Field label="Group"><input value={value} spellcheck={false} autocomplete="off" onInput={(event) => edit(() => setValue(event.currentTarget.value.trim()))} /></Field>}
       {plan && (
         <div role="status" class="plan">
@@ -75,10 +82,13 @@ export function ResetDialog({ group, close }: { group: Group; close: () => void 
             rowKey={(one) => String(one.partition)}
             columns={[
               { name: 'Partition', cell: (one) => one.partition, isFigure: true },
-              { name: 'Now', cell: (one) => one.from ?? 'the start', isFigure: true },
-              { name: 'Then', cell: (one) => one.to, isFigure: true },
+              { name: 'Current offset', cell: (one) => one.from ?? 'none', isFigure: true },
+              { name: 'New offset', cell: (one) => one.to, isFigure: true },
               { name: 'Effect', cell: (one) => effect(one) },
-              { name: 'Next message of', cell: (one) => (firsts.has(one.partition) ? <Time at={firsts.get(one.partition) ?? 0} /> : '–') },
+              {
+                name: 'Next message time',
+                cell: (one) => (firsts.has(one.partition) ? <Time at={firsts.get(one.partition) ?? 0} /> : '–'),
+              },
             ]}
           />
         </div>
@@ -86,8 +96,13 @@ export function ResetDialog({ group, close }: { group: Group; close: () => void 
       <div class="actions">
         <button type="button" onClick={close}>Cancel</button>
         {plan
-          ? <Act name={what ? `Reset: ${what}` : 'Nothing would move'} isReady={what !== ''} act={() => call(path, { method: 'POST', body: { topic, planned: plan }, patience: 60_000 })} done={close} />
-          : <Act name="Show the plan" isReady={isAsked && topic !== ''} act={ask} />}
+          ? <Act
+            name={what ? `Reset: ${what}` : 'No changes'}
+            isReady={what !== ''}
+            act={() => call(path, { method: 'POST', body: { topic, planned: plan }, patience: 60_000 })}
+            done={close}
+          />
+          : <Act name="Preview changes" isReady={isAsked && topic !== ''} act={ask} />}
       </div>
     </Dialog>
   );
@@ -95,5 +110,5 @@ export function ResetDialog({ group, close }: { group: Group; close: () => void 
 
 function effect({ from, to }: PositionChange): string {
   const moves = to - (from ?? 0);
-  return moves === 0 ? 'stays' : moves < 0 ? `${several(-moves, 'offset')} again` : `leaves out ${several(moves, 'offset')}`;
+  return moves === 0 ? 'unchanged' : moves < 0 ? `replays ${several(-moves, 'offset')}` : `skips ${several(moves, 'offset')}`;
 }

@@ -14,7 +14,12 @@ export function RunbookScreen({ name }: { name: string }) {
     <>
       <p class="up"><a href={link(['health'])} data-back>Health</a></p>
       <h1 tabIndex={-1}>{name.replace(/^GoQueue/, '').replace(/(?<=[a-z])(?=[A-Z])/g, ' ')}</h1>
-      {part ? part.map((block) => (block.startsWith('- ') ? <ul key={block}>{block.split(/^- /m).slice(1).map((item) => <li key={item}><Words text={item} /></li>)}</ul> : <p key={block}><Words text={block} /></p>)) : <Empty title="The runbook has no such part." />}
+      {part
+        ? part.map((block) =>
+          (block.startsWith('- ')
+            ? <ul key={block}>{block.split(/^- /m).slice(1).map((item) => <li key={item}><Words text={item} /></li>)}</ul>
+            : <p key={block}><Words text={block} /></p>))
+        : <Empty title="The runbook has no section with this name." />}
     </>
   );
 }

@@ -28,7 +28,11 @@ interface Schedule {
 
 type Delayed = Message & { deliverAt: number; producer: string | null };
 
-const producer = { name: 'Producer', cell: (one: { producer: string | null }) => (one.producer ? <Said text={one.producer} /> : 'not known'), isExtra: true };
+const producer = {
+  name: 'Producer',
+  cell: (one: { producer: string | null }) => (one.producer ? <Said text={one.producer} /> : 'unknown'),
+  isExtra: true,
+};
 
 export function SchedulesScreen({ route, session }: { route: Route; session: Session }) {
   return route.path[1] ? <Waiting topic={route.path[1]} session={session} key={route.path[1]} /> : <Overview session={session} />;
@@ -47,33 +51,43 @@ function Overview({ session }: { session: Session }) {
         {({ delays, schedules }) => (
           <>
             <h2>Delayed messages</h2>
-            {delays.length === 0 ? <Empty title="No message waits for its time." command="goqueue produce orders -m remind --delay 24h" /> : (
+            {delays.length === 0 ? <Empty
+              title="There are no delayed messages."
+              command="goqueue produce orders -m remind --delay 24h"
+            /> : (
               <Table
                 label="Topics with delayed messages"
                 rows={delays}
                 rowKey={(topic) => topic.topic}
                 columns={[
                   { name: 'Topic', cell: (topic) => <a href={link(['schedules', topic.topic])}>{topic.topic}</a>, class: 'name' },
-                  { name: 'Wait', cell: (topic) => count(topic.pending), isFigure: true },
+                  { name: 'Pending', cell: (topic) => count(topic.pending), isFigure: true },
                   { name: 'Delivered', cell: (topic) => count(topic.delivered), isFigure: true, isExtra: true },
-                  { name: 'Late, usually', cell: (topic) => duration(topic.lateness.p50Ms), isFigure: true, isExtra: true },
-                  { name: 'Late, at most', cell: (topic) => duration(topic.lateness.maxMs), isFigure: true },
+                  { name: 'Typical delay', cell: (topic) => duration(topic.lateness.p50Ms), isFigure: true, isExtra: true },
+                  { name: 'Max delay', cell: (topic) => duration(topic.lateness.maxMs), isFigure: true },
                 ]}
               />
             )}
-            <h2>Recurring</h2>
-            {schedules.length === 0 ? <Empty title="No schedule publishes again and again." command="goqueue schedule create reports daily --cron '0 9 * * *' -m report" /> : (
+            <h2>Recurring schedules</h2>
+            {schedules.length === 0 ? <Empty
+              title="There are no recurring schedules."
+              command="goqueue schedule create reports daily --cron '0 9 * * *' -m report"
+            /> : (
               <Table
                 label="Recurring schedules"
                 rows={schedules}
                 rowKey={(schedule) => `${schedule.topic}/${schedule.name}`}
                 columns={[
                   { name: 'Name', cell: (schedule) => <a href={link(['topics', schedule.topic])}>{schedule.topic}/{schedule.name}</a>, class: 'name' },
-                  { name: 'Rule', cell: (schedule) => <code>{schedule.cron ?? `every ${duration(schedule.everyMs ?? 0)}`}</code> },
-                  { name: 'Zone', cell: (schedule) => schedule.timeZone ?? '–', isExtra: true },
-                  { name: 'Next', cell: (schedule) => (schedule.nextRun ? <Time at={schedule.nextRun} /> : 'never') },
+                  { name: 'Schedule', cell: (schedule) => <code>{schedule.cron ?? `every ${duration(schedule.everyMs ?? 0)}`}</code> },
+                  { name: 'Time zone', cell: (schedule) => schedule.timeZone ?? '–', isExtra: true },
+                  { name: 'Next run', cell: (schedule) => (schedule.nextRun ? <Time at={schedule.nextRun} /> : 'never') },
                   producer,
-                  ...(session.console === 'write' ? [{ name: 'Action', cell: (schedule: Schedule) => <button type="button" onClick={() => end(schedule)}>End</button> }] : []),
+                  ...(session.console === 'write'
+                    ? [
+                      { name: 'Action', cell: (schedule: Schedule) => <button type="button" onClick={() => end(schedule)}>Delete</button> },
+                    ]
+                    : []),
                 ]}
               />
             )}
@@ -81,8 +95,14 @@ function Overview({ session }: { session: Session }) {
         )}
       </Loaded>
       {ending && (
-        <PlanDialog title={`End ${ending.name}`} name="End the schedule" isDangerous act={{ path: `v1/schedules/${part(ending.topic)}/${part(ending.name)}`, method: 'DELETE' }} close={() => { end(undefined); live.retry(); }}>
-          <p>It publishes nothing any more. What it has published to {ending.topic} stays.</p>
+        <PlanDialog
+          title={`Delete ${ending.name}`}
+          name="Delete schedule"
+          isDangerous
+          act={{ path: `v1/schedules/${part(ending.topic)}/${part(ending.name)}`, method: 'DELETE' }}
+          close={() => { end(undefined); live.retry(); }}
+        >
+          <p>The schedule stops publishing. Messages that it has already published to {ending.topic} are kept.</p>
         </PlanDialog>
       )}
     </>
@@ -96,9 +116,9 @@ function Waiting({ topic, session }: { topic: string; session: Session }) {
   return (
     <>
       <p class="up"><a href={link(['schedules'])} data-back>Schedules</a></p>
-      <h1 tabIndex={-1}>Delayed in {topic}</h1>
+      <h1 tabIndex={-1}>Delayed messages in {topic}</h1>
       <Loaded live={live}>
-        {(waiting) => waiting.messages.length === 0 ? <Empty title="No message of it waits for its time." /> : (
+        {(waiting) => waiting.messages.length === 0 ? <Empty title="This topic has no pending delayed messages." /> : (
           <div class="below">
             <Table
               label="Delayed messages"
@@ -109,10 +129,16 @@ function Waiting({ topic, session }: { topic: string; session: Session }) {
                 { name: 'Key', cell: (message) => <Said text={message.key} />, class: 'key' },
                 producer,
                 { name: 'Value', cell: (message) => <Said text={message.value?.slice(0, 200) ?? 'binary'} />, class: 'preview' },
-                ...(session.console === 'write' ? [{ name: 'Action', cell: (message: Delayed) => <button type="button" onClick={() => choose(message)}>Change</button> }] : []),
+                ...(session.console === 'write'
+                  ? [{ name: 'Action', cell: (message: Delayed) => <button type="button" onClick={() => choose(message)}>Edit</button> }]
+                  : []),
               ]}
             />
-            <p class="pages">{waiting.count > waiting.messages.length ? `The next ${waiting.messages.length} of ${count(waiting.count)}` : `${count(waiting.count)} in all`}</p>
+            <p class="pages">
+              {waiting.count > waiting.messages.length
+                ? `Showing the next ${waiting.messages.length} of ${count(waiting.count)}`
+                : `${count(waiting.count)} pending`}
+            </p>
           </div>
         )}
       </Loaded>
@@ -131,12 +157,22 @@ function Change({ path, message, close }: { path: string; message: Delayed; clos
       <p>Due <Time at={message.deliverAt} />, key <Said text={message.key} /></p>
       {asked ? <Planned {...asked} close={close} /> : (
         <>
-          <Field label="Another time (local)"><input type="datetime-local" step="1" value={at} onInput={(event) => setAt(event.currentTarget.value)} /></Field>
+          <Field label="New delivery time (local)">
+            <input type="datetime-local" step="1" value={at} onInput={(event) => setAt(event.currentTarget.value)} />
+          </Field>
           <div class="actions">
             <button type="button" onClick={close}>Close</button>
-            <button type="button" class="danger" onClick={() => ask({ name: 'Never deliver it', act: { path, method: 'DELETE' }, isDangerous: true })}>Cancel the message</button>
-            <button type="button" onClick={() => move('Deliver it now', 0)}>Deliver now</button>
-            <button type="button" class="main" disabled={at === ''} onClick={() => move('Move the message', new Date(at).getTime())}>Move</button>
+            <button
+              type="button"
+              class="danger"
+              onClick={() => ask({ name: 'Confirm cancellation', act: { path, method: 'DELETE' }, isDangerous: true })}
+            >
+              Cancel delivery
+            </button>
+            <button type="button" onClick={() => move('Confirm delivery', 0)}>Deliver now</button>
+            <button type="button" class="main" disabled={at === ''} onClick={() => move('Confirm new time', new Date(at).getTime())}>
+              Reschedule
+            </button>
           </div>
         </>
       )}

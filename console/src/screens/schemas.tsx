@@ -32,7 +32,10 @@ function Subjects({ route, mayChange }: { route: Route; mayChange: boolean }) {
       <Loaded live={live}>
         {(all) => {
           const subjects = all.filter((subject) => subject.toLowerCase().includes(search.toLowerCase()));
-          return subjects.length === 0 ? <Empty title={search ? `No subject has “${search}” in its name.` : 'No schema is registered yet.'} command={search ? undefined : 'goqueue schema register orders-value --file order.avsc'} /> : (
+          return subjects.length === 0 ? <Empty
+            title={search ? `No subject name contains “${search}”.` : 'No schemas are registered yet.'}
+            command={search ? undefined : 'goqueue schema register orders-value order.avsc'}
+          /> : (
             <>
               <Table label="Subjects" rows={subjects.slice(0, mostShown)} rowKey={(subject) => subject} columns={[
                 { name: 'Subject', cell: (subject) => <a href={link(['schemas', subject])}><Said text={subject} /></a>, class: 'name' },
@@ -67,7 +70,12 @@ function Subject({ name, route, mayChange }: { name: string; route: Route; mayCh
       <Loaded live={live}>
         {({ shown, level, now, then }) => (
           <>
-            <Facts facts={[['Language', now.schemaType ?? 'AVRO'], ['Id', now.id], ['Versions', shown.length], ['Compatibility', level ?? 'unknown']]} />
+            <Facts facts={[
+              ['Schema type', now.schemaType ?? 'AVRO'],
+              ['Schema ID', now.id],
+              ['Versions', shown.length],
+              ['Compatibility', level ?? 'unknown'],
+            ]} />
             {mayChange && (
               <div class="actions left">
                 <button type="button" onClick={() => setOpen('new')}>New version</button>
@@ -79,7 +87,7 @@ function Subject({ name, route, mayChange }: { name: string; route: Route; mayCh
             {open === 'level' && <Compatibility subject={name} now={level} close={() => { setOpen(undefined); live.retry(); }} />}
             {open === 'delete' && (
               <PlanDialog title={`Delete version ${now.version} of ${name}`} name={`Delete version ${now.version}`} isDangerous act={{ path: `${path}/${now.version}`, method: 'DELETE' }} close={() => setOpen(undefined)} done={() => (shown.length > 1 ? choose('version', '') : go(link(['schemas'])))}>
-                <p class="muted">Nobody writes by it any more. Messages that name it can still be read.</p>
+                <p class="muted">The version is soft-deleted and removed from the subject. Messages that use it can still be decoded.</p>
               </PlanDialog>
             )}
             <div class="tools">

@@ -21,7 +21,7 @@ export function SignIn({ done }: { done: () => void }) {
     <main class="alone">
       <form class="card" onSubmit={(event) => void enter(event)}>
         <h1><img src="./icon.svg" alt="" width="28" height="28" /> Sign in to GoQueue</h1>
-        <Field label="API key or token" hint="Kept until this tab is closed. goqueue key create makes a key.">
+        <Field label="API key or token" hint="Stored until you close this tab. Create a key with goqueue key create.">
           <input type="password" name="key" value={key} autocomplete="off" required onInput={(event) => setKey(event.currentTarget.value)} />
         </Field>
         {failure && <FailureNotice failure={failure} />}

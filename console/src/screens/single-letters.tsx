@@ -23,34 +23,54 @@ export function SingleLetters({ topic, route, session }: { topic: string; route:
   const isChosen = (letter: Message) => chosen.some((one) => idOf(one) === idOf(letter));
   const toggle = (letter: Message) => choose(isChosen(letter) ? chosen.filter((one) => idOf(one) !== idOf(letter)) : [...chosen, letter]);
   const columns: Column<Message>[] = [
-    ...(mayChange ? [{ name: 'Chosen', cell: (letter: Message) => <input type="checkbox" aria-label={`Letter ${letter.partition}/${letter.offset}`} checked={isChosen(letter)} onChange={() => toggle(letter)} /> }] : []),
+    ...(mayChange
+      ? [
+        {
+          name: 'Select',
+          cell: (letter: Message) =>
+            <input
+              type="checkbox"
+              aria-label={`Dead letter ${letter.partition}/${letter.offset}`}
+              checked={isChosen(letter)}
+              onChange={() => toggle(letter)}
+            />,
+        },
+      ]
+      : []),
     { name: 'Time', cell: (letter) => <a href={link(['find'], { what: told(letter, 'goqueue-dlq-source') ?? `${topic}/${letter.partition}/${letter.offset}` })}><Time at={letter.timestamp} /></a> },
     { name: 'Last error', cell: (letter) => <Said text={told(letter, 'goqueue-dlq-reason')} />, class: 'preview' },
-    { name: 'Given up by', cell: (letter) => <Said text={told(letter, 'goqueue-dlq-group')} />, isExtra: true },
+    { name: 'Consumer group', cell: (letter) => <Said text={told(letter, 'goqueue-dlq-group')} />, isExtra: true },
     { name: 'Attempts', cell: (letter) => <Said text={told(letter, 'goqueue-dlq-attempts')} />, isFigure: true, isExtra: true },
-    { name: 'Redrives before', cell: (letter) => <Said text={told(letter, 'goqueue-redrives') ?? '0'} />, isFigure: true, isExtra: true },
+    { name: 'Previous redrives', cell: (letter) => <Said text={told(letter, 'goqueue-redrives') ?? '0'} />, isFigure: true, isExtra: true },
     { name: 'Value', cell: (letter) => <Said text={letter.valueBase64 ? 'binary' : letter.value} />, class: 'preview', isExtra: true },
   ];
   const Chosen = open === 'discard' ? DiscardDialog : RedriveDialog;
   return (
     <>
-      <p class="up"><a href={link(['letters', topic])} data-back>By reason</a></p>
-      <h1 tabIndex={-1}>Single letters of {topic.replace(/\.dlq$/, '')}</h1>
-      <p class="muted">The time leads to all attempts, with their errors and consumers. Letters that were sent again or discarded are listed until retention removes them; plans leave them out.</p>
+      <p class="up"><a href={link(['letters', topic])} data-back>Dead letters by reason</a></p>
+      <h1 tabIndex={-1}>Individual dead letters from {topic.replace(/\.dlq$/, '')}</h1>
+      <p class="muted">
+        Select a timestamp to see every delivery attempt with its error and consumer. Redriven and discarded messages remain listed until
+        retention removes them, but new redrives skip them.
+      </p>
       {mayChange && (
         <div class="actions left">
-          <button type="button" class="main" disabled={chosen.length === 0} onClick={() => setOpen('redrive')}>Redrive {chosen.length} chosen</button>
-          <button type="button" class="danger" disabled={chosen.length === 0} onClick={() => setOpen('discard')}>Discard {chosen.length} chosen</button>
+          <button type="button" class="main" disabled={chosen.length === 0} onClick={() => setOpen('redrive')}>
+            Redrive {chosen.length} selected
+          </button>
+          <button type="button" class="danger" disabled={chosen.length === 0} onClick={() => setOpen('discard')}>
+            Discard {chosen.length} selected
+          </button>
         </div>
       )}
       <Loaded live={live}>
-        {({ messages, cursor }) => messages.length === 0 ? <Empty title="No letter is kept here." /> : (
+        {({ messages, cursor }) => messages.length === 0 ? <Empty title="There are no dead letters." /> : (
           <div class="below">
-            <Table label="Letters" rows={messages} rowKey={idOf} columns={columns} />
+            <Table label="Dead letters" rows={messages} rowKey={idOf} columns={columns} />
             <div class="pages">
-              <span>{several(messages.length, 'letter')}</span>
+              <span>{several(messages.length, 'dead letter')}</span>
               {route.query.has('after') && <a href={changed(route, { after: undefined })}>Newest</a>}
-              {cursor && <a href={changed(route, { after: cursor })}>Older ones</a>}
+              {cursor && <a href={changed(route, { after: cursor })}>Older</a>}
             </div>
           </div>
         )}

@@ -28,7 +28,10 @@ export function TopicScreen({ name, route, session }: { name: string; route: Rou
         {stats.data && stats.data.messages !== null && <span class="muted">{count(stats.data.messages)} messages</span>}
         {session.console === 'write' && <button type="button" class="main" onClick={() => setPublishing(true)}>Publish a message</button>}
       </div>
-      <Tabs label={`Parts of ${name}`} items={tabs.map(([path, title]) => ({ name: title, href: link(['topics', name, path]), isHere: tab === path }))} />
+      <Tabs
+        label={`Sections of ${name}`}
+        items={tabs.map(([path, title]) => ({ name: title, href: link(['topics', name, path]), isHere: tab === path }))}
+      />
       <Loaded live={topic}>
         {(topic) =>
           tab === 'partitions' ? <PartitionTable topic={topic} session={session} /> : tab === 'settings' ? <Settings topic={topic} session={session} /> : <Messages topic={topic} route={route} session={session} total={stats.data?.messages ?? undefined} />
@@ -49,14 +52,19 @@ function Settings({ topic, session }: { topic: Topic; session: Session }) {
   const columns: Column<string>[] = [{ name: 'Setting', cell: (name) => <code>{name}</code> }, { name: 'Value', cell: (name) => String(topic.settings[name]) }];
   return (
     <>
-      <Facts facts={[['Created', <Time at={topic.createdMs} />], ['Version', topic.version], ['Id', <code>{topic.id}</code>]]} />
+      <Facts facts={[['Created', <Time at={topic.createdMs} />], ['Version', topic.version], ['ID', <code>{topic.id}</code>]]} />
       {own.length > 0 && (
         <>
-          <h2>Differ from the defaults</h2>
-          <Table label="Settings that differ from the defaults" rows={own} rowKey={(name) => name} columns={[...columns, { name: 'Default', cell: (name) => String(topic.defaults?.[name]) }]} />
+          <h2>Custom settings</h2>
+          <Table
+            label="Custom settings"
+            rows={own}
+            rowKey={(name) => name}
+            columns={[...columns, { name: 'Default', cell: (name) => String(topic.defaults?.[name]) }]}
+          />
         </>
       )}
-      <h2>{topic.defaults ? 'As the defaults' : 'Settings'}</h2>
+      <h2>{topic.defaults ? 'Default settings' : 'Settings'}</h2>
       <Table label="Settings" rows={names.filter((name) => !own.includes(name))} rowKey={(name) => name} columns={columns} />
       {session.console === 'write' && (
         <div class="actions left">
@@ -93,7 +101,7 @@ function ChangeSettings({ topic, close }: { topic: Topic; close: () => void }) {
       </div>
       <div class="actions">
         <button type="button" onClick={close}>Cancel</button>
-        <button type="button" class="main" disabled={changes.length === 0} onClick={() => show(true)}>Show the plan</button>
+        <button type="button" class="main" disabled={changes.length === 0} onClick={() => show(true)}>Preview changes</button>
       </div>
     </Dialog>
   );
@@ -114,10 +122,19 @@ function DeleteTopic({ name, close }: { name: string; close: () => void }) {
   return (
     <Dialog title={`Delete ${name}`} close={close}>
       <Loaded live={plan}>
-        {({ partitions, messages, groups }) => <p role="status">{messages === null ? 'An unknown number of messages' : several(messages, 'message')} in {several(partitions, 'partition')} {messages === 1 ? 'goes' : 'go'}; {several(groups, 'group')} {groups === 1 ? 'reads' : 'read'} it.</p>}
+        {({ partitions, messages, groups }) =>
+          <p role="status">
+            {messages === null ? 'An unknown number of messages' : several(messages, 'message')} in {several(partitions, 'partition')} will
+            be deleted. The topic has {several(groups, 'consumer group')}.
+          </p>}
       </Loaded>
-      <p>Nobody can read it or write to it from then on. For a time it can be restored with all it had, from the list of topics.</p>
-      <Field label={`Write ${name} to go on`}><input value={typed} spellcheck={false} autocomplete="off" onInput={(event) => setTyped(event.currentTarget.value)} /></Field>
+      <p>
+        Clients can no longer read from or write to the topic. For a limited time, you can restore it with all its data from the Topics
+        page.
+      </p>
+      <Field label={`Type ${name} to confirm`}>
+        <input value={typed} spellcheck={false} autocomplete="off" onInput={(event) => setTyped(event.currentTarget.value)} />
+      </Field>
       <div class="actions">
         <button type="button" onClick={close}>Cancel</button>
         <Act name={`Delete ${name}`} isDangerous isReady={typed === name && plan.data !== undefined} act={() => call(address(path, { expectedVersion: plan.data?.version }), { method: 'DELETE' })} done={() => go(link(['topics']))} />

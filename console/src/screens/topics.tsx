@@ -12,7 +12,14 @@ import { orderColumns, Unmeasured } from './ranking';
 
 const pageSize = 50;
 
-const orders: [string, string][] = [['', 'By name'], ['size', 'Largest first'], ['busy', 'Busiest first'], ['idle', 'Longest unused first'], ['partitions', 'Most partitions first'], ['created', 'Newest first']];
+const orders: [string, string][] = [
+  ['', 'By name'],
+  ['size', 'Largest first'],
+  ['busy', 'Busiest first'],
+  ['idle', 'Least recently used first'],
+  ['partitions', 'Most partitions first'],
+  ['created', 'Newest first'],
+];
 
 export function TopicsScreen({ route, session }: { route: Route; session: Session }) {
   const search = route.query.get('search') ?? '';
@@ -30,12 +37,20 @@ export function TopicsScreen({ route, session }: { route: Route; session: Sessio
       </div>
       <div class="tools">
         <Search label="Find a topic by name" value={search} onSearch={(text) => go(changed(route, { search: text, after: undefined }))} />
-        <select aria-label="Order" value={sort} onChange={(event) => go(changed(route, { sort: event.currentTarget.value, after: undefined }))}>{orders.map(([value, name]) => <option value={value} key={value}>{name}</option>)}</select>
+        <select
+          aria-label="Sort order"
+          value={sort}
+          onChange={(event) => go(changed(route, { sort: event.currentTarget.value, after: undefined }))}
+        >
+          {orders.map(([value, name]) => <option value={value} key={value}>{name}</option>)}
+        </select>
       </div>
       <Loaded live={live}>
         {(page) =>
           page.topics.length === 0 ? (
-            search || after ? <Empty title={`No topic has “${search}” in its name.`} /> : <Empty title="There are no topics yet." command="goqueue topic create orders" />
+            search || after
+              ? <Empty title={`No topic name contains “${search}”.`} />
+              : <Empty title="There are no topics yet." command="goqueue topic create orders" />
           ) : (
             <>
               <Table label="Topics" columns={[...columns(rates), ...(orderColumns[sort] ?? [])]} rows={page.topics} rowKey={(topic) => topic.name} />
@@ -58,20 +73,31 @@ export function TopicsScreen({ route, session }: { route: Route; session: Sessio
 const columns = (rates: Map<string, number>) => [
   { name: 'Name', cell: (topic: TopicStats) => <a href={link(['topics', topic.name])}>{topic.name}</a>, class: 'name' },
   { name: 'State', cell: (topic: TopicStats) => <TopicState topic={topic} /> },
-  { name: 'Messages', cell: (topic: TopicStats) => (topic.messages === null ? <span title="Not every leader answered in time, or there are too many partitions on this page.">unknown</span> : count(topic.messages)), isFigure: true },
+  {
+    name: 'Messages',
+    cell: (topic: TopicStats) =>
+      (topic.messages === null
+        ? <span title="Some partition leaders did not respond in time, or this page has too many partitions.">unknown</span>
+        : count(topic.messages)),
+    isFigure: true,
+  },
   { name: 'Size', cell: (topic: TopicStats) => (topic.sizeBytes === null ? 'unknown' : bytes(topic.sizeBytes)), isFigure: true, isExtra: true },
   { name: 'Oldest', cell: (topic: TopicStats) => (topic.oldestMs === null ? '–' : <Time at={topic.oldestMs} />), isExtra: true },
   { name: 'Messages/s', cell: (topic: TopicStats) => (rates.has(topic.name) ? count(Math.round(rates.get(topic.name) ?? 0)) : '…'), isFigure: true, isExtra: true },
   { name: 'Partitions', cell: (topic: TopicStats) => count(topic.partitions), isFigure: true, isExtra: true },
   { name: 'Replicas', cell: (topic: TopicStats) => topic.replicationFactor, isFigure: true, isExtra: true },
-  { name: 'Kept for', cell: (topic: TopicStats) => keptFor(topic), isExtra: true },
+  { name: 'Retention', cell: (topic: TopicStats) => keptFor(topic), isExtra: true },
 ];
 
-export const keptFor = (topic: TopicStats): string => (topic.cleanupPolicy === 'compact' ? 'newest of each key' : duration(topic.retentionMs));
+export const keptFor = (topic: TopicStats): string => (topic.cleanupPolicy === 'compact' ? 'Compacted' : duration(topic.retentionMs));
 
 export function TopicState({ topic }: { topic: TopicStats }) {
   const [mood, text]: [Mood, string] =
-    topic.offline > 0 ? ['bad', `${topic.offline} offline`] : topic.underMinInSync > 0 ? ['bad', `${topic.underMinInSync} not writable`] : topic.underReplicated > 0 ? ['warn', `${topic.underReplicated} catching up`] : ['good', 'well'];
+    topic.offline > 0
+      ? ['bad', `${topic.offline} offline`]
+      : topic.underMinInSync > 0
+        ? ['bad', `${topic.underMinInSync} under min ISR`]
+        : topic.underReplicated > 0 ? ['warn', `${topic.underReplicated} under-replicated`] : ['good', 'healthy'];
   return <State mood={mood}>{text}</State>;
 }
 
@@ -100,7 +126,9 @@ function NewTopic({ close }: { close: () => void }) {
   return (
     <Dialog title="New topic" close={close}>
       <Field label="Name" hint="A-Z a-z 0-9 . _ -"><input value={name} autofocus spellcheck={false} onInput={(event) => setName(event.currentTarget.value)} /></Field>
-      <Field label="Partitions" hint="As many as consumers are to share the work. More can be added later; then keys move."><input type="number" min="1" max="10000" value={partitions} onInput={(event) => setPartitions(event.currentTarget.value)} /></Field>
+      <Field label="Partitions" hint="An exclusive group can use one consumer per partition. Adding partitions later moves some keys.">
+        <input type="number" min="1" max="10000" value={partitions} onInput={(event) => setPartitions(event.currentTarget.value)} />
+      </Field>
       <div class="actions">
         <button type="button" onClick={close}>Cancel</button>
         <Act name={name ? `Create ${name}` : 'Create'} isReady={name !== ''} act={() => call('v1/topics', { method: 'POST', body: { name, partitions: Number(partitions) } })} done={() => go(link(['topics', name]))} />

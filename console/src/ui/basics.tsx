@@ -79,7 +79,7 @@ export const Copy = ({ text, label }: { text: string | (() => string); label: st
       class="quiet"
       onClick={() => {
         void toClipboard(typeof text === 'string' ? text : text()).then((done) => {
-          say(done ? 'Copied' : 'Not allowed here');
+          say(done ? 'Copied' : 'Copy failed');
           setTimeout(() => say(''), 2000);
         });
       }}
@@ -107,15 +107,15 @@ async function toClipboard(text: string): Promise<boolean> {
 export const FailureNotice = ({ failure, age, retry }: { failure: Failure; age?: number; retry?: () => void }) => {
   const { problem } = failure;
   return (
-    <Notice mood="bad" title={age === undefined ? problem.title : `What you see is ${duration(age)} old.`}>
-      <p>{problem.status === 403 && 'You may not see this: '}{visible(problem.detail)}</p>
+    <Notice mood="bad" title={age === undefined ? problem.title : `The data shown is ${duration(age)} old.`}>
+      <p>{problem.status === 403 && 'Permission denied: '}{visible(problem.detail)}</p>
       <p class="small muted">
         {problem.code}
-        {problem.traceId && <> · trace id {problem.traceId}</>}
+        {problem.traceId && <> · trace ID {problem.traceId}</>}
       </p>
       {retry && (
         <button type="button" onClick={retry}>
-          Try again
+          Retry
         </button>
       )}
     </Notice>

@@ -30,7 +30,9 @@ export function Act<T>({ name, isDangerous, isPlain, isReady = true, act, done }
       const answer = await act();
       done?.(answer);
     } catch (mistake) {
-      setFailure(mistake instanceof Failure ? mistake : new Failure({ status: 0, code: 'CONSOLE', title: 'The console made a mistake.', detail: String(mistake), retriable: false }));
+      setFailure(mistake instanceof Failure
+        ? mistake
+        : new Failure({ status: 0, code: 'CONSOLE', title: 'Unexpected console error.', detail: String(mistake), retriable: false }));
     }
     setBusy(false);
   };

@@ -54,14 +54,22 @@ export function Planned<T>({ act, name, isDangerous, written, close, done = clos
         {() => changes.length === 0 ? <p role="status">Nothing would change.</p> : (
           <div class="plan" role="status">
             <Table label="Plan" rows={changes} rowKey={(change) => change.what} columns={[
-              { name: 'What', cell: (change) => <Said text={change.what} /> },
-              { name: 'Now', cell: (change) => (change.from === null ? <span class="muted">not there</span> : <del><Said text={change.from} /></del>) },
-              { name: 'Then', cell: (change) => (change.to === null ? <span class="muted">gone</span> : <ins><Said text={change.to} /></ins>) },
+              { name: 'Change', cell: (change) => <Said text={change.what} /> },
+              {
+                name: 'Current',
+                cell: (change) => (change.from === null ? <span class="muted">none</span> : <del><Said text={change.from} /></del>),
+              },
+              {
+                name: 'Planned',
+                cell: (change) => (change.to === null ? <span class="muted">removed</span> : <ins><Said text={change.to} /></ins>),
+              },
             ]} />
           </div>
         )}
       </Loaded>
-      {written && changes.length > 0 && <Field label={`Write ${written} to go on`}><input value={typed} spellcheck={false} autocomplete="off" onInput={(event) => setTyped(event.currentTarget.value)} /></Field>}
+      {written && changes.length > 0 && <Field label={`Type ${written} to confirm`}>
+        <input value={typed} spellcheck={false} autocomplete="off" onInput={(event) => setTyped(event.currentTarget.value)} />
+      </Field>}
       <div class="actions">
         <button type="button" onClick={close}>Cancel</button>
         <Act name={name} isDangerous={isDangerous} isReady={changes.length > 0 && (!written || typed === written)} act={run} done={done} />

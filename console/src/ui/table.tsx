@@ -49,5 +49,15 @@ export function Table<T>({ label, columns, rows, rowKey, selected }: { label: st
 /** Saves what a table shows. */
 export const SaveRows = <T,>({ file, columns, rows }: { file: string; columns: Column<T>[]; rows: readonly T[] }) => {
   const saved = columns.filter((column) => column.plain);
-  return <button type="button" class="quiet" onClick={() => saveCsv(file, [saved.map((column) => column.plainName ?? column.name), ...rows.map((row) => saved.map((column) => column.plain?.(row)))])}>Save as CSV</button>;
+  return <button
+    type="button"
+    class="quiet"
+    onClick={() =>
+      saveCsv(
+        file,
+        [saved.map((column) => column.plainName ?? column.name), ...rows.map((row) => saved.map((column) => column.plain?.(row)))],
+      )}
+  >
+    Export CSV
+  </button>;
 };

@@ -17,25 +17,25 @@ export async function access(kit) {
     const isKnown = async (key) => (await call(key, 'GET', '/v1/session')).status === 200;
     const taken = async () => {
       const secret = await guest.locator('dialog code', { hasText: 'gqk_' }).innerText();
-      await button('I have it').click();
+      await button('Done').click();
       return secret;
     };
     await button('New key').click();
     await guest.getByLabel(/^User/).fill('=cleo <b>');
     await guest.getByRole('checkbox', { name: /viewer/ }).check();
-    await button('Make the key').click();
+    await button('Create key').click();
     const first = await taken();
     assert.ok(await isKnown(first));
     const row = guest.locator('tbody tr', { hasText: '=cleo <b>' });
     await row.getByRole('button', { name: 'Rotate' }).click();
-    await guest.getByLabel(/^The old one still counts/).fill('0');
+    await guest.getByLabel(/^Keep the old key valid/).fill('0');
     await guest.getByText('refused at once').waitFor();
-    await button('Make the new key').click();
+    await button('Rotate key').click();
     const second = await taken();
     assert.deepEqual([await isKnown(first), await isKnown(second)], [false, true]);
     await row.filter({ hasText: 'until revoked' }).getByRole('button', { name: 'Revoke' }).click();
     await guest.getByRole('dialog').locator('del').first().waitFor();
-    await button('Revoke the key').click();
+    await button('Revoke key').click();
     await guest.locator('dialog').waitFor({ state: 'detached' });
     assert.equal(await isKnown(second), false);
   });
@@ -59,7 +59,7 @@ export async function access(kit) {
     await guest.getByRole('link', { name: 'Topics', exact: true }).click();
     await guest.getByRole('link', { name: 'mine' }).click();
     await guest.getByRole('heading', { name: 'mine' }).waitFor();
-    assert.deepEqual([await guest.getByText('theirs').count(), await guest.getByRole('link', { name: 'Audit' }).count()], [0, 0]);
+    assert.deepEqual([await guest.getByText('theirs').count(), await guest.getByRole('link', { name: 'Audit log' }).count()], [0, 0]);
     const second = await admin('POST', '/v1/admin/keys', { user: 'ann' });
     await admin('DELETE', `/v1/admin/keys/${first.id ?? first.key?.id}`);
     await guest.getByLabel('API key or token').waitFor(); // with the next question of the page

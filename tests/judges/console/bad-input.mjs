@@ -5,7 +5,7 @@ export async function badInput(kit) {
   const { check, open, see, publish, topic, rest, page, proxy, assert } = kit;
   const main = page.locator('main');
   const button = (name) => page.getByRole('button', { name, exact: typeof name === 'string' });
-  const saved = async (name = 'Save as CSV') => {
+  const saved = async (name = 'Export CSV') => {
     const [file] = await Promise.all([page.waitForEvent('download'), button(name).click()]);
     const chunks = [];
     for await (const chunk of await file.createReadStream()) chunks.push(chunk);
@@ -50,7 +50,7 @@ export async function badInput(kit) {
     await open('topics/texts/settings');
     await button('Change settings').click();
     await page.getByLabel('maxAttempts', { exact: true }).fill('9');
-    await button('Show the plan').click();
+    await button('Preview changes').click();
     await see('maxAttempts of texts');
     await rest('PATCH', '/v1/topics/texts', { settings: { maxAttempts: 4 } });
     await button('Change 1 setting').click();
@@ -89,11 +89,11 @@ export async function badInput(kit) {
     await open('topics');
     await see('texts');
     proxy.isClosed = true;
-    await see(/What you see is .* old/);
+    await see(/The data shown is .* old/);
     assert.equal(await page.locator('.stale').getByText('texts', { exact: true }).count(), 1);
     await kit.shoot('no-answer');
     proxy.isClosed = false;
-    await button('Try again').click();
+    await button('Retry').click();
     await page.locator('.stale').waitFor({ state: 'detached' });
     proxy.isClosed = true;
     for (const place of kit.places.filter((one) => !['find', 'runbook/GoQueueDiskFull'].includes(one))) { // these ask nothing
@@ -101,7 +101,7 @@ export async function badInput(kit) {
       await main.getByRole('alert').first().waitFor();
     }
     proxy.isClosed = false;
-    for (const again of await main.getByRole('button', { name: 'Try again' }).all()) await again.click().catch(() => {}); // one may have asked by itself
+    for (const again of await main.getByRole('button', { name: 'Retry' }).all()) await again.click().catch(() => {}); // one may have asked by itself
     await main.getByRole('alert').first().waitFor({ state: 'detached' });
   });
 }

@@ -25,7 +25,7 @@ export async function manyTopics({ check, guest, admin, until, assert }) {
     await firstIs('topic-09999');
     await guest.getByLabel('Find a topic by name').fill('');
     await guest.keyboard.press('Enter');
-    await guest.getByLabel('Order', { exact: true }).selectOption('size');
+    await guest.getByLabel('Sort order', { exact: true }).selectOption('size');
     await firstIs('topic-04711');
     await guest.getByRole('link', { name: 'Next page' }).click();
     await firstIs('topic-00049');

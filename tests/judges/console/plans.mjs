@@ -13,17 +13,17 @@ export async function plans(kit) {
     const limit = async () => ((await rest('GET', '/v1/quotas')).quotas ?? []).find((one) => one.tenant === 'acme')?.maxTopics;
     await open('capacity');
     await see('free');
-    await button('Limit acme').click();
+    await button('Set quotas for acme').click();
     await dialog.getByLabel('Topics').fill('3');
-    await button('Show the plan').click();
+    await button('Preview changes').click();
     await dialog.getByRole('table').waitFor();
     await shoot('limits');
     await rest('PATCH', '/v1/quotas', { tenant: 'acme', maxTopics: 5 });
-    await button('Set limits').click();
+    await button('Set quotas').click();
     await see(/PRECONDITION_FAILED/);
     assert.equal(await limit(), 5);
     await dialog.locator('del', { hasText: '5' }).waitFor(); // the new plan is there already
-    await button('Set limits').click();
+    await button('Set quotas').click();
     await closed();
     assert.equal(await limit(), 3);
     await kit.visit('audit');
@@ -37,14 +37,14 @@ export async function plans(kit) {
     await until('others can take over', async () => (await partition()).inSync.length === 3);
     const before = (await partition()).leader;
     await open('topics/handed/partitions');
-    await button('Hand over').click();
+    await button('Transfer leader').click();
     await dialog.locator('ins').first().waitFor();
     await shoot('hand-over');
-    await button(/^Hand over to/).click();
+    await button(/^Transfer to/).click();
     await closed();
     assert.notEqual((await partition()).leader, before);
     await button('Add partitions').click();
-    await page.getByLabel('Partitions in all').fill('4');
+    await page.getByLabel('Total partitions').fill('4');
     await button('Add 3 partitions').click();
     await closed();
     await until('they are there', async () => (await rest('GET', '/v1/topics/handed')).partitions.length === 4);
@@ -57,11 +57,11 @@ export async function plans(kit) {
     const remove = async (before, messages) => {
       await button('Delete messages').click();
       await dialog.getByLabel(/^First offset/).fill(before);
-      await button('Show the plan').click();
+      await button('Preview changes').click();
       await dialog.locator('del', { hasText: messages }).waitFor();
-      assert.ok(await button('Delete messages of old/0').isDisabled());
-      await page.getByLabel('Write old to go on').fill('old');
-      await button('Delete messages of old/0').click();
+      assert.ok(await button('Delete messages from old/0').isDisabled());
+      await page.getByLabel('Type old to confirm').fill('old');
+      await button('Delete messages from old/0').click();
       await closed();
       return start();
     };
@@ -69,7 +69,7 @@ export async function plans(kit) {
     assert.equal(await remove('3', '3'), 3);
     await button('Delete messages').click();
     await dialog.getByLabel(/^First offset/).fill('99');
-    await button('Show the plan').click();
+    await button('Preview changes').click();
     await dialog.getByRole('alert').waitFor(); // there is no such offset
     await button('Cancel').click();
     assert.equal(await remove('', '2'), 5);
@@ -82,9 +82,9 @@ export async function plans(kit) {
     const [{ leader, replicas }] = await partitions();
     await rest('POST', '/v1/admin/transfer-leader', { topic: 'spread', partition: 0, to: replicas.find((node) => node !== leader) });
     await open('cluster');
-    await button('Balance leaderships').click();
+    await button('Balance leaders').click();
     await dialog.getByText('leader of spread/0').waitFor();
-    await dialog.getByRole('button', { name: 'Balance leaderships' }).click();
+    await dialog.getByRole('button', { name: 'Balance leaders' }).click();
     await closed();
     assert.equal((await partitions())[0].leader, replicas[0]);
     const controller = async () => (await rest('GET', '/v1/admin/cluster')).controller;
@@ -103,15 +103,15 @@ export async function plans(kit) {
     const { replicas } = (await rest('GET', '/v1/topics/heavy')).partitions[0];
     await rest('POST', '/v1/admin/reassignments', { moves: [{ topic: 'heavy', partition: 0, to: [...replicas.slice(0, 2), 'n4'] }], bytesPerSecond: 131072 }, 202);
     await open('cluster');
-    await button('Change the speed').click();
-    await page.getByLabel(/^MiB a second/).fill('0.0625');
+    await button('Change throttle').click();
+    await page.getByLabel(/^Throttle \(MiB\/s/).fill('0.0625');
     await dialog.locator('del', { hasText: '131072' }).waitFor();
-    await dialog.getByRole('button', { name: 'Change the speed' }).click();
+    await dialog.getByRole('button', { name: 'Change throttle' }).click();
     await closed();
     assert.equal((await rest('GET', '/v1/admin/reassignments')).bytesPerSecond, 65536);
-    await button('Turn all back').click();
+    await button('Cancel reassignments').click();
     await dialog.locator('ins').first().waitFor();
-    await dialog.getByRole('button', { name: 'Turn all back' }).click();
+    await dialog.getByRole('button', { name: 'Cancel reassignments' }).click();
     await closed();
     assert.deepEqual((await rest('GET', '/v1/topics/heavy')).partitions[0].replicas, replicas);
     await rest('PATCH', '/v1/admin/reassignments', { bytesPerSecond: 0 });
@@ -119,9 +119,9 @@ export async function plans(kit) {
 
   await check('a node that joins may vote, and is removed when it has gone', async () => {
     await open('cluster');
-    await button('Let n4 vote').click();
+    await button('Promote n4 to voter').click();
     await dialog.locator('ins', { hasText: 'voter' }).waitFor();
-    await dialog.getByRole('button', { name: 'Let n4 vote' }).click();
+    await dialog.getByRole('button', { name: 'Promote n4 to voter' }).click();
     await closed();
     const member = async () => (await rest('GET', '/v1/admin/brokers')).brokers.find((one) => one.node === 'n4');
     await until('it votes', async () => (await member()).quorumRole === 'voter');
@@ -146,9 +146,9 @@ export async function plans(kit) {
     await giveUp('waste', 3);
     await open('letters/waste.dlq');
     await button('Discard 3').click();
-    await see('3 messages are done with');
+    await see('3 messages will be discarded');
     await shoot('discard');
-    await page.getByLabel('Write waste to go on').fill('waste');
+    await page.getByLabel('Type waste to confirm').fill('waste');
     await button('Discard 3 messages').click();
     await closed();
     await until('they are gone', async () => (await letters('waste')) === 0);
@@ -163,23 +163,23 @@ export async function plans(kit) {
     const place = async () => (await rest('GET', '/v1/groups/front')).partitions[0].committed;
     const reset = async (target, label, value) => {
       await button('Reset offsets').click();
-      await page.getByLabel('Go on at').selectOption(target);
+      await page.getByLabel('Reset to').selectOption(target);
       await dialog.getByLabel(new RegExp(`^${label}`)).fill(value);
-      await button('Show the plan').click();
+      await button('Preview changes').click();
       await button(/^Reset:/).click();
       await closed();
       return place();
     };
     await open('groups/front');
-    assert.equal(await reset('shift', 'Offsets in each partition', '-2'), 2);
+    assert.equal(await reset('shift', 'Shift per partition', '-2'), 2);
     assert.equal(await reset('group', 'Group', 'back'), 1);
     await restOf(cluster.nodes[1].http)('POST', '/v1/groups/back/reset-offsets', { topic: 'steps', to: 'latest' }); // which another node records
     await kit.visit('find?what=steps/0/2');
-    await see(/^Skipped by 127\.0\.0\.1’s offset reset of back 20.*\. Waits for front\.$/);
+    await see(/^Skipped by 127\.0\.0\.1’s offset reset of back at 20.*\. Waiting for delivery to front\.$/);
     await shoot('skipped');
     await kit.visit('groups/front');
     await button('Delete group').click();
-    await page.getByLabel('Write front to go on').fill('front');
+    await page.getByLabel('Type front to confirm').fill('front');
     await dialog.getByRole('button', { name: 'Delete front' }).click();
     await until('it is gone', async () => !(await rest('GET', '/v1/groups')).groups.some((one) => one.group === 'front'));
   });
@@ -194,8 +194,8 @@ export async function plans(kit) {
     await page.getByRole('heading', { name: 'steps-value' }).waitFor();
     await button('New version').click();
     await page.getByLabel('Schema', { exact: true }).fill(order({ name: 'room', type: 'string' }));
-    await button('Check').click();
-    await see('It does not fit the versions before.');
+    await button('Check compatibility').click();
+    await see('The schema is not compatible with earlier versions.');
     await shoot('schema-check');
     assert.ok(await button('Register').isDisabled());
     await page.getByLabel('Schema', { exact: true }).fill(order({ name: 'room', type: 'string', default: '' }));

@@ -7,8 +7,8 @@ export async function redrives(kit) {
     await open('letters/jobs.dlq');
     await shoot('letters');
     await button('Redrive all 200').click();
-    await page.getByLabel('Messages a second').fill('5'); // slow enough to be stopped on any machine
-    await button('Show the plan').click();
+    await page.getByLabel('Messages per second').fill('5'); // slow enough to be stopped on any machine
+    await button('Preview changes').click();
     await see('200 messages to');
     await shoot('redrive');
     await button('Redrive 200 messages to jobs').click();
@@ -19,7 +19,7 @@ export async function redrives(kit) {
     await open('letters/jobs.dlq');
     await button('Pause').click();
     await see('paused');
-    await button('Go on').click();
+    await button('Resume').click();
     await see('running');
     await button('Cancel').click();
     await see('cancelled');
@@ -33,7 +33,7 @@ export async function redrives(kit) {
     await giveUp('errands', 3);
     await open('letters/errands.dlq');
     await button('Redrive all 3').click();
-    await button('Show the plan').click();
+    await button('Preview changes').click();
     await see('3 messages to');
     const { id } = await rest('POST', '/v1/redrives', { topic: 'errands.dlq', max: 1 });
     await rest('POST', `/v1/redrives/${id}/start`, {}, 202);
@@ -53,12 +53,12 @@ export async function redrives(kit) {
     }
     await until('it is a letter', async () => (await letters('errands')) === 3);
     await open('letters/errands.dlq');
-    await page.getByRole('link', { name: 'One by one' }).click();
+    await page.getByRole('link', { name: 'Select individually' }).click();
     await page.getByRole('row', { name: /workers 1 3 stubborn/ }).getByRole('checkbox').check();
     await shoot('single-letters');
-    await button('Redrive 1 chosen').click();
-    await button('Show the plan').click();
-    await button('Plan with these too').click();
+    await button('Redrive 1 selected').click();
+    await button('Preview changes').click();
+    await button('Include skipped messages').click();
     await button('Redrive 1 message to errands').click();
     await until('it is sent', async () => (await letters('errands')) === 2);
     assert.deepEqual((await kit.poll('workers', 'errands', { waitMs: 30_000 })).map((message) => message.value), ['stubborn']);

@@ -29,14 +29,14 @@ export async function scenarios(kit) {
 
   await check('health says in a sentence that all is well', async () => {
     await open('health');
-    await until('a verdict', async () => /All is well|Everything works/.test(await main.innerText()));
+    await until('a verdict', async () => /The cluster is healthy|All partitions are available/.test(await main.innerText()));
     for (const node of cluster.nodes) await see(node.node);
     await until('every node tells its version and its disk', async () => (await rest('GET', '/v1/admin/brokers')).brokers.every((broker) => broker.version && broker.diskFreeBytes > 0));
   });
 
   await check('settings that differ from the defaults stand apart, with the default', async () => {
     await visit('topics/orders/settings');
-    const own = page.getByRole('region', { name: 'Settings that differ from the defaults' }).locator('tbody tr');
+    const own = page.getByRole('region', { name: 'Custom settings' }).locator('tbody tr');
     await own.first().waitFor();
     assert.deepEqual((await own.allInnerTexts()).map((row) => row.split(/\s+/).join(' ')).sort(), ['maxAttempts 5 3', 'maxMessageBytes 8388608 1048576', 'minInSyncReplicas 1 2', 'retryBackoffMs 0 1000', 'tracing 100% failures']);
     await shoot('settings');
@@ -46,7 +46,7 @@ export async function scenarios(kit) {
     const first = (name) => page.getByRole('region', { name }).locator('tbody tr').first().innerText();
     await until('every leader has answered', async () => {
       await open('capacity');
-      return /^orders\s+3\s/.test(await first('Busiest topics')) && /^plain\s+nothing is kept/.test(await first('Longest unused topics'));
+      return /^orders\s+3\s/.test(await first('Busiest topics')) && /^plain\s+no messages/.test(await first('Least recently used topics'));
     });
     await shoot('capacity');
   });
@@ -82,11 +82,11 @@ export async function scenarios(kit) {
     const place = `topics/orders?partition=${partition}&start=offset&from=${offset}&message=${partition}.${offset}`;
     const millis = await page.evaluate((place) => new Promise((shown) => { // as the page sees it: this machine may be busy with other things
       const started = performance.now();
-      new MutationObserver((_, observer) => document.body.innerText.includes('These are the first') && (observer.disconnect(), shown(performance.now() - started))).observe(document.body, { childList: true, subtree: true, characterData: true });
+      new MutationObserver((_, observer) => document.body.innerText.includes('Showing the first') && (observer.disconnect(), shown(performance.now() - started))).observe(document.body, { childList: true, subtree: true, characterData: true });
       location.hash = `#/${place}`;
     }), place);
     console.log(`5 MB shown after ${Math.round(millis)} ms`);
-    await see(/These are the first 64.0 KiB of 4\.\d MiB/);
+    await see(/Showing the first 64.0 KiB of 4\.\d MiB/);
     assert.ok((await main.innerText()).length < 100_000, 'the page holds the beginning only');
     page.off('response', note);
     assert.ok(Math.max(...sizes) < 500_000, `only the beginning is fetched: ${sizes}`);
@@ -101,17 +101,17 @@ export async function scenarios(kit) {
     const framed = (schema, ...payload) => Buffer.from([0, 0, 0, 0, schema, ...payload]).toString('base64');
     const known = await publish('plain', { valueBase64: framed(id, 14, 8, 104, 97, 108, 108) });
     await open(`topics/plain?message=0.${known.offset}`);
-    await see(/As plain-value version 1 reads it \(AVRO\)/);
+    await see(/Decoded with plain-value version 1 \(AVRO\)/);
     await see('"hall"');
     await shoot('schema-value');
     const lamp = Buffer.concat([Buffer.from([0, 0, 0, 0, id, 14, 128, 128, 128, 2]), Buffer.alloc(2 << 20, 'x')]); // the length of the room as Avro writes it
     const large = await publish('orders', { key: 'lamp', valueBase64: lamp.toString('base64') });
     await open(`topics/orders?message=${large.partition}.${large.offset}`);
-    await see(/As plain-value version 1 reads it \(AVRO\)\. These are the first 64.0 KiB of 2.0 MiB/);
+    await see(/Decoded with plain-value version 1 \(AVRO\)\. Showing the first 64.0 KiB of 2.0 MiB/);
     assert.ok((await main.innerText()).length < 100_000, 'the page holds the beginning only');
     const unknown = await publish('plain', { valueBase64: framed(99, 255, 1) });
     await open(`topics/plain?message=0.${unknown.offset}`);
-    await see(/As hex, because its schema cannot read it: .*99/);
+    await see(/Shown as hex because schema decoding failed: .*99/);
     await see(/00 00 00 00 63 ff 01/);
   });
 
@@ -127,10 +127,10 @@ export async function scenarios(kit) {
     assert.equal(await page.locator('tbody tr').count(), 1);
     await page.getByLabel(/^Header/).fill('');
     const local = await page.evaluate((millis) => new Date(millis - new Date(millis).getTimezoneOffset() * 60_000).toISOString().slice(0, 19), timestamp + 3_600_000);
-    await page.getByLabel(/^Published from/).fill(local);
+    await page.getByLabel(/^Published since/).fill(local);
     await button('Find').click();
-    await see('No message fits.');
-    await page.getByLabel(/^Published from/).fill('2020-01-01T00:00:00');
+    await see('No matching messages.');
+    await page.getByLabel(/^Published since/).fill('2020-01-01T00:00:00');
     await button('Find').click();
     await see('pears');
   });
@@ -149,9 +149,9 @@ export async function scenarios(kit) {
     await open(`find?what=looked/0/${taken.offset}`);
     await see(/Leased to c7 of lookers, .* left, attempt 1\./);
     await open('groups/lookers');
-    await see('In work now');
+    await see('In-flight messages');
     await shoot('group');
-    await button('Give to others').click();
+    await button('Release').click();
     await until('nobody has it', async () => (await rest('GET', '/v1/groups/lookers/leases')).leases.length === 0);
     assert.equal((await poll('lookers', 'looked', { waitMs: 30_000 }))[0].offset, taken.offset);
   });
@@ -159,7 +159,7 @@ export async function scenarios(kit) {
   await check('an expired message is said to be that', async () => {
     const { offset } = await publish('plain', { value: 'short', headers: { 'goqueue-ttl-ms': '1' } });
     await open(`find?what=plain/0/${offset}`);
-    await see(/Expired unread 20/);
+    await see(/Expired unread at 20/);
   });
 
   await check('five refusals, then a dead letter, and its life in order', async () => {
@@ -173,7 +173,7 @@ export async function scenarios(kit) {
     }
     await until('a dead letter', async () => (await rest('GET', '/v1/dead-letters')).topics.some((one) => one.topic === 'orders.dlq' && one.letters === 1));
     await open(`find?what=orders/${partition}/${offset}`);
-    await until('the verdict', async () => /Dead letter of billing, because: no stock\./.test(await main.innerText()));
+    await until('the verdict', async () => /Dead-lettered by billing\. Reason: no stock\./.test(await main.innerText()));
     assert.equal(await page.locator('.timeline strong', { hasText: 'nacked' }).count() + (await page.locator('.timeline strong', { hasText: 'dead-lettered' }).count() > 0 ? 0 : 1), 5);
     await shoot('find');
   });
@@ -194,8 +194,8 @@ export async function scenarios(kit) {
     await button('Reset offsets').click();
     const local = await page.evaluate((millis) => new Date(millis - new Date(millis).getTimezoneOffset() * 60_000).toISOString().slice(0, 19), after.getTime());
     await page.getByLabel('Time (local)').fill(local);
-    await button('Show the plan').click();
-    await button('Reset: 1 offset again').click();
+    await button('Preview changes').click();
+    await button('Reset: replay 1 offset').click();
     await page.locator('dialog').waitFor({ state: 'detached' });
     const group = await rest('GET', '/v1/groups/streamers');
     assert.deepEqual([group.partitions[0].committed, group.state], [3, 'empty']); // no longer paused
@@ -214,12 +214,12 @@ export async function scenarios(kit) {
     assert.match(await page.getByRole('region', { name: 'Members' }).locator('tbody tr').innerText(), /127\.0\.0\.1\s+judge\/1\.0\s+stream\/0$/);
     await shoot('members');
     await button('Reset offsets').click();
-    await see('It is paused while it moves. Its 1 member goes on from there.');
-    await page.getByLabel('Go on at').selectOption('shift');
-    await page.getByLabel(/^Offsets in each partition/).fill('-3');
-    await button('Show the plan').click();
+    await see('The group is paused during the reset. Its 1 member will resume from the new offsets.');
+    await page.getByLabel('Reset to').selectOption('shift');
+    await page.getByLabel(/^Shift per partition/).fill('-3');
+    await button('Preview changes').click();
     assert.equal(Date.parse(await page.locator('dialog tbody time').getAttribute('datetime')), read[1].timestamp);
-    await button('Reset: 3 offsets again').click();
+    await button('Reset: replay 3 offsets').click();
     await page.locator('dialog').waitFor({ state: 'detached' });
     await commit(first, 5, 409); // of what it had read before
     const group = await rest('GET', '/v1/groups/keepers');
@@ -240,18 +240,18 @@ export async function scenarios(kit) {
       for (let steps = 0; (await where()).trim() !== name; steps++, await press('Tab')) assert.ok(steps < 100, `Tab does not lead to ${name}`);
     };
     await press('g', 'q');
-    await page.getByRole('heading', { name: 'Groups and queues' }).waitFor();
+    await page.getByRole('heading', { name: 'Consumer groups' }).waitFor();
     await page.getByRole('link', { name: 'movers', exact: true }).waitFor();
     await reach('movers');
     await press('Enter');
     await button('Reset offsets').waitFor();
     await reach('Reset offsets');
     await press('Enter');
-    await reach('Go on at');
-    await page.keyboard.type('the oldest');
-    await reach('Show the plan');
+    await reach('Reset to');
+    await page.keyboard.type('Earliest');
+    await reach('Preview changes');
     await press('Enter');
-    await see('3 offsets again');
+    await see('replays 3 offsets');
     await page.evaluate(axe);
     for (const colorScheme of ['dark', 'light']) {
       await page.emulateMedia({ colorScheme });
@@ -262,14 +262,14 @@ export async function scenarios(kit) {
     await shoot('reset');
     const rest3 = await poll('movers', 'moves', { max: 1 });
     await rest('POST', '/v1/groups/movers/ack', { receipts: rest3.map((message) => message.receipt) });
-    await reach('Reset: 3 offsets again');
+    await reach('Reset: replay 3 offsets');
     await press('Enter');
     await see(/PRECONDITION_FAILED/);
     assert.equal((await rest('GET', '/v1/groups/movers')).partitions[0].committed, 4);
-    await page.getByLabel('Go on at').selectOption('latest');
-    await page.getByLabel('Go on at').selectOption('earliest');
-    await button('Show the plan').click();
-    await button('Reset: 4 offsets again').click();
+    await page.getByLabel('Reset to').selectOption('latest');
+    await page.getByLabel('Reset to').selectOption('earliest');
+    await button('Preview changes').click();
+    await button('Reset: replay 4 offsets').click();
     await page.locator('dialog').waitFor({ state: 'detached' });
     const group = await rest('GET', '/v1/groups/movers');
     assert.deepEqual([group.partitions[0].committed, group.state], [0, 'empty']);
@@ -285,34 +285,34 @@ export async function scenarios(kit) {
     await visit('schedules/timed');
     await page.getByRole('row', { name: /127\.0\.0\.1 later/ }).waitFor();
     await shoot('delayed');
-    await button('Change').first().click();
-    await button('Cancel the message').click();
+    await button('Edit').first().click();
+    await button('Cancel delivery').click();
     await see(/due 20/);
-    await button('Never deliver it').click();
+    await button('Confirm cancellation').click();
     await page.locator('dialog').waitFor({ state: 'detached' });
     for (const method of ['GET', 'PATCH']) await rest(method, `/v1/topics/timed/delayed/${partition}/${offset}`, method === 'GET' ? undefined : { deliverAt: Date.now() }, 409);
     const due = async () => (await rest('GET', `/v1/topics/timed/delayed/${other.partition}/${other.offset}`)).deliverAt;
-    await button('Change').click();
-    await page.getByLabel('Another time (local)').fill('2035-05-05T05:05:05');
-    await button('Move').click();
+    await button('Edit').click();
+    await page.getByLabel('New delivery time (local)').fill('2035-05-05T05:05:05');
+    await button('Reschedule').click();
     await page.locator('dialog ins', { hasText: '2035-05-05 03:05:05Z' }).waitFor(); // the browser is in Berlin
     await rest('PATCH', `/v1/topics/timed/delayed/${other.partition}/${other.offset}`, { deliverAt: '2036-01-01T00:00:00Z' });
-    await button('Move the message').click();
+    await button('Confirm new time').click();
     await see(/PRECONDITION_FAILED/);
     assert.equal(await due(), Date.parse('2036-01-01T00:00:00Z'));
     await page.locator('dialog del', { hasText: '2036' }).waitFor();
-    await button('Move the message').click();
+    await button('Confirm new time').click();
     await page.locator('dialog').waitFor({ state: 'detached' });
     assert.equal(await due(), Date.parse('2035-05-05T03:05:05Z'));
-    await button('Change').click();
+    await button('Edit').click();
     await button('Deliver now').click();
     await page.locator('dialog ins', { hasText: 'delivered at once' }).waitFor();
-    await button('Deliver it now').click();
+    await button('Confirm delivery').click();
     await page.locator('dialog').waitFor({ state: 'detached' });
     const came = await poll('timers', 'timed', { waitMs: 30_000 });
     assert.deepEqual(came.map((message) => message.value), ['kept']);
     await open(`find?what=timed/${partition}/${offset}`);
-    await see(/^Cancelled 20.* by 127\.0\.0\.1, before it was due\.$/);
+    await see(/^Cancelled at 20.* by 127\.0\.0\.1, before it was due\.$/);
     await shoot('cancelled');
     await open('audit');
     await see('DELETE /v1/topics/{topic}/delayed/{partition}/{offset}');
@@ -321,9 +321,9 @@ export async function scenarios(kit) {
   await check('deleting takes the name of the topic', async () => {
     await open('topics/moves/settings');
     await button('Delete topic').click();
-    await page.getByLabel('Write moves to go on').fill('move');
+    await page.getByLabel('Type moves to confirm').fill('move');
     assert.ok(await button('Delete moves').isDisabled());
-    await page.getByLabel('Write moves to go on').fill('moves');
+    await page.getByLabel('Type moves to confirm').fill('moves');
     await button('Delete moves').click();
     await until('it is gone', async () => !(await rest('GET', '/v1/topics')).topics.some((one) => one.name === 'moves'));
   });
@@ -331,8 +331,8 @@ export async function scenarios(kit) {
   await check('a deleted topic comes back after a look at what does', async () => {
     await open('topics');
     await button('Restore moves').click();
-    await button('Look first').click();
-    await see('moves comes back with');
+    await button('Preview restore').click();
+    await see('moves will be restored with');
     await page.getByRole('dialog').getByRole('button', { name: 'Restore moves' }).click();
     await until('it is back', async () => (await rest('GET', '/v1/topics')).topics.some((one) => one.name === 'moves'));
   });
@@ -371,7 +371,7 @@ export async function scenarios(kit) {
       return (await globalThis.axe.run(document, { resultTypes: ['violations'], ...asked })).violations.filter((one) => ['serious', 'critical'].includes(one.impact)).map((one) => `${one.id}: ${one.nodes.map((node) => node.html).slice(0, 3).join(' ')}`);
     }, asked);
     await open('health');
-    await see(/^Messages a second through node/); // the cluster has worked for a minute by now
+    await see(/^Messages per second on node/); // the cluster has worked for a minute by now
     await shoot('health');
     await page.evaluate(axe);
     for (const place of places) {
@@ -405,14 +405,14 @@ export async function scenarios(kit) {
     await open('health');
     process.kill(gone.process, 'SIGKILL');
     const started = Date.now();
-    await until('the node is named', async () => /n3.* (is|not) (not )?heard of|waits? for a replica|not heard of/s.test(await page.locator('.verdict').innerText()));
+    await until('the node is named', async () => /n3.* is unreachable|(is|are) under-replicated|unreachable/s.test(await page.locator('.verdict').innerText()));
     console.log(`named after ${Date.now() - started} ms`);
     await see(/Since 20/);
     const [one, other] = cluster.nodes.map((node) => restOf(node.http));
     const times = async (ask) => Object.entries(await ask('GET', '/v1/admin/health')).filter(([name, since]) => name.endsWith('SinceMs') && since !== null);
     await until('all nodes tell the same time', async () => { const told = await times(one); return told.length > 0 && JSON.stringify(told) === JSON.stringify(await times(other)); });
     await shoot('node-gone');
-    await page.getByRole('link', { name: 'What to do: runbook' }).first().click();
+    await page.getByRole('link', { name: 'Open the runbook' }).first().click();
     await see(/has not responded|no available replica|Fewer replicas|has been under-replicated/);
     await redriven();
   });
