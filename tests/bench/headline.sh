@@ -29,7 +29,7 @@ peers() { fact seconds "$seconds" && peer_rounds goqueue nats redis_always redis
 headline_one_node() { repeated one_node_latency && repeated one_node_consume && repeated one_node_queue; }
 
 one_node_latency() { fresh && load produce --rate 100000 --linger 0 --duration "${seconds}s" --warm-up "${warm_up}s" && latencies one; }
-one_node_consume() { fresh && load consume --messages $((seconds * 500000)) && sample_of consume .result.messagesPerSecond; }
+one_node_consume() { fresh && load consume --messages $((seconds * 350000)) && sample_of consume .result.messagesPerSecond; }
 one_node_queue() { fresh && load queue --messages $((seconds * 80000)) && sample_of queue .result.messagesPerSecond; }
 latencies() { sample_of "latency.$1.p50" .latencyMs.p50 && sample_of "latency.$1.p99" .latencyMs.p99; }
 
