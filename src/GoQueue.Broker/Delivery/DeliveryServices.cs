@@ -43,5 +43,10 @@ internal sealed class DeliveryServices(IMetadataLog metadata, BrokerEnvironment 
         }
     }
 
+    /// <summary>Whether the group has the name of this dead-letter topic. A group that this node does not know yet may have that name.</summary>
+    public bool MayBeRedrive(TopicId topic, GroupId group) =>
+        metadata.Image.TryGetTopic(topic, out TopicImage? letters) && DeadLetterTopic.IsOne(letters.Name)
+        && (!metadata.Image.TryGetGroup(group, out GroupImage? image) || image.Name == letters.Name);
+
     public string NameOf(GroupId group) => metadata.Image.TryGetGroup(group, out GroupImage? image) ? image.Name : group.ToString();
 }

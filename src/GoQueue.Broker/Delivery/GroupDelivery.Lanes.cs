@@ -58,10 +58,14 @@ internal sealed partial class GroupDelivery
         }
     }
 
+    /// <summary>A redrive reads in log order, so that it republishes messages in the order in which they were dead-lettered.</summary>
+    private bool IgnoresPriorities(LeaseRequest request) =>
+        request.KeepsOrder || !partition.Lanes.IsUsed || (lanes is null && services.MayBeRedrive(partition.Partition.Topic, group));
+
     /// <summary>Whether messages go by priority now.</summary>
     private bool IsByLane(LeaseRequest request)
     {
-        if (request.KeepsOrder || !partition.Lanes.IsUsed)
+        if (IgnoresPriorities(request))
         {
             return false;
         }
@@ -79,7 +83,7 @@ internal sealed partial class GroupDelivery
 
     /// <summary>Whether the next message may be leased because it is the next one of the log. Under the gate.</summary>
     private bool IsLogOrderGood(LeaseRequest request) =>
-        request.KeepsOrder || !partition.Lanes.IsUsed || (lanes is null && partition.Lanes.EndOfPlain(leases.Next, NeverReached) > leases.Next);
+        IgnoresPriorities(request) || (lanes is null && partition.Lanes.EndOfPlain(leases.Next, NeverReached) > leases.Next);
 
     /// <summary>How far that is so. Under the gate.</summary>
     private Offset EndOfPlain(Offset end) => lanes is null ? partition.Lanes.EndOfPlain(leases.Next, end) : leases.Next;

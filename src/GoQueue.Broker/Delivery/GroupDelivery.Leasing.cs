@@ -115,7 +115,7 @@ internal sealed partial class GroupDelivery
         lock (gate)
         {
             int before = poll.Leases.Count;
-            Offset end = poll.Request.KeepsOrder ? read.NextOffset : EndOfPlain(read.NextOffset);
+            Offset end = IgnoresPriorities(poll.Request) ? read.NextOffset : EndOfPlain(read.NextOffset);
             while (leases.Next < end && RoomFor(poll) > 0 && leases.MayLookFurther)
             {
                 OffsetRange? settled = leases.SettledFrom(leases.Next);

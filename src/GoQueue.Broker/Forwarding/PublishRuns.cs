@@ -4,46 +4,56 @@ using GoQueue.Core;
 namespace GoQueue.Broker.Forwarding;
 
 /// <summary>
-/// The batches of one request, those of one partition stored in their order. While this node leads, they are handed over one after the other without
-/// waiting; else each waits for the answer before it, because calls that are tried again may overtake each other. Not thread-safe.
+/// Publishes the batches of one request so that each partition stores them in order. While this node is the leader, the batches are
+/// pipelined. Otherwise each batch waits for the response to the previous one, because retried calls can overtake each other.
+/// Not thread-safe.
 /// </summary>
 public sealed class PublishRuns(IPartitionRoutes routes)
 {
+    /// <summary>A request with alternating priorities has one batch per message, which must not overflow the partition's queue.</summary>
+    private const int MaxPipelined = 1024;
+
     private readonly Dictionary<TopicPartition, Run> runs = [];
 
-    /// <summary>Takes over the batch. Call in order; the answers may be awaited in any order.</summary>
+    /// <summary>Takes ownership of the batch. Call in request order; the responses may be awaited in any order.</summary>
     /// <param name="isLast">No batch of this partition comes after it.</param>
-    public Task<PublishReceipt> PublishAsync(PublishRequest request, bool isLast)
+    public async Task<PublishReceipt> PublishAsync(PublishRequest request, bool isLast)
     {
         if (!runs.TryGetValue(request.Partition, out Run? run))
         {
             if (isLast)
             {
-                return routes.PublishAsync(request).AsTask(); // the only one
+                return await routes.PublishAsync(request); // the only one
             }
 
             runs.Add(request.Partition, run = new Run());
         }
 
-        run.IsHandedOver &= routes.LeadsHere(request.Partition);
-        run.Before = run.IsHandedOver ? routes.Here.PublishAsync(request).AsTask() : AfterAsync(run.Before, request);
-        return run.Before;
+        run.Last = SubmitAsync(run, run.Last, request, mustDrain: run.Count++ % MaxPipelined == 0);
+        return await await run.Last;
     }
 
-    private async Task<PublishReceipt> AfterAsync(Task<PublishReceipt>? earlier, PublishRequest request)
+    /// <summary>The outer task completes when the batch is submitted, the inner task when its response arrives.</summary>
+    private async Task<Task<PublishReceipt>> SubmitAsync(Run run, Task<Task<PublishReceipt>>? previous, PublishRequest request, bool mustDrain)
     {
-        if (earlier is not null)
+        Task<PublishReceipt>? earlier = previous is null ? null : await previous;
+        run.IsLocal &= routes.LeadsHere(request.Partition);
+        if (earlier is not null && (mustDrain || !run.IsLocal || earlier.IsCompleted)
+            && await earlier is { IsOk: false } failed && ErrorCodes.IsRetriable(failed.Error.Code))
         {
-            await earlier;
+            request.Batch.Release(); // storing this batch would put it ahead of the client's retry of the earlier one
+            return earlier;
         }
 
-        return await routes.PublishAsync(request);
+        return (run.IsLocal ? routes.Here.PublishAsync(request) : routes.PublishAsync(request)).AsTask();
     }
 
     private sealed class Run
     {
-        public Task<PublishReceipt>? Before { get; set; }
+        public Task<Task<PublishReceipt>>? Last { get; set; }
 
-        public bool IsHandedOver { get; set; } = true;
+        public int Count { get; set; }
+
+        public bool IsLocal { get; set; } = true;
     }
 }

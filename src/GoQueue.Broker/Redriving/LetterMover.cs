@@ -53,29 +53,32 @@ internal sealed class LetterMover(IPartitionRoutes partitions, IGroupRequests gr
     private async ValueTask<Error> StoreAsync(IReadOnlyList<LetterToSend> letters, ProducerIdentity producer)
     {
         using RecordBatchBuilder batch = new();
-        foreach (IGrouping<(TopicPartition Partition, PriorityLane Lane), LetterToSend> together in letters.GroupBy(static letter => (new TopicPartition(letter.Topic.Id, letter.Partition), letter.Lane)))
+        foreach (IGrouping<TopicPartition, LetterToSend> partition in letters.GroupBy(TargetOf))
         {
-            batch.Reset(lane: together.Key.Lane, isTransactional: true);
-            foreach (LetterToSend letter in together)
+            PriorityLane lane = partition.First().Lane;
+            batch.Reset(lane: lane, isTransactional: true);
+            foreach (LetterToSend letter in partition)
             {
-                if (!TryAppend(batch, letter) && batch.Count > 0)
+                if (letter.Lane == lane && TryAppend(batch, letter))
                 {
-                    if (await PublishAsync(batch, together.Key.Partition, producer) is { Code: not ErrorCode.None } failed)
-                    {
-                        return failed;
-                    }
-
-                    batch.Reset(lane: together.Key.Lane, isTransactional: true);
-                    TryAppend(batch, letter);
+                    continue;
                 }
 
-                if (batch.Count == 0)
+                if (batch.Count > 0 && await PublishAsync(batch, partition.Key, producer) is { Code: not ErrorCode.None } failed)
                 {
-                    return new Error(ErrorCode.MessageTooLarge, $"topic {letter.Topic.Name} takes {letter.Topic.Settings.MaxMessageBytes} bytes");
+                    return failed;
+                }
+
+                lane = letter.Lane;
+                batch.Reset(lane: lane, isTransactional: true);
+                if (!TryAppend(batch, letter))
+                {
+                    int limit = letter.Topic.Settings.MaxMessageBytes;
+                    return new Error(ErrorCode.MessageTooLarge, $"topic {letter.Topic.Name} accepts messages of at most {limit} bytes");
                 }
             }
 
-            if (await PublishAsync(batch, together.Key.Partition, producer) is { Code: not ErrorCode.None } refused)
+            if (await PublishAsync(batch, partition.Key, producer) is { Code: not ErrorCode.None } refused)
             {
                 return refused;
             }
@@ -83,6 +86,8 @@ internal sealed class LetterMover(IPartitionRoutes partitions, IGroupRequests gr
 
         return default;
     }
+
+    private static TopicPartition TargetOf(LetterToSend letter) => new(letter.Topic.Id, letter.Partition);
 
     private bool TryAppend(RecordBatchBuilder batch, LetterToSend letter) =>
         batch.TryAppend(UnixMillis.From(time), letter.Key, letter.Key is null, letter.Value, letter.Value is null, letter.Headers, letter.Topic.Settings.MaxMessageBytes);

@@ -96,6 +96,7 @@ internal sealed class BenchPrioritiesCommand
         byte[] value = StampedPayload.NewValue(options.SizeOf(session), seed: 1);
         await using GoQueueProducer producer = client.CreateProducer(new ProducerOptions
         {
+            KeepOrderAcrossPriorities = false,
             OnDelivery = (in BatchDelivery delivery) =>
             {
                 failure ??= delivery.Error;

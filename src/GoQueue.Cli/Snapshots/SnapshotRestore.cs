@@ -13,6 +13,7 @@ namespace GoQueue.Cli.Snapshots;
 internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeProvider time, CancellationToken cancel)
 {
     private const int ChunkMessages = 5_000;
+    private const int PartitionsAtOnce = 4;
     private const int ChunkBytes = 8 << 20;
     private const int DelayedAtOnce = 1000;
     private const int DelayedBytes = 1 << 20;
@@ -52,9 +53,9 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
         // Times and ids are those of the first time, so nothing may judge them yet.
         await client.Admin.CreateTopicAsync(
             name, topic.Messages.Count, settings with { Timestamps = TopicTimestamps.Create, TimestampDifference = Timeout.InfiniteTimeSpan, DeduplicationWindow = TimeSpan.Zero }, cancel);
-        await using (GoQueueProducer producer = client.CreateProducer())
+        await using (GoQueueProducer producer = client.CreateProducer(new ProducerOptions { MaxWaitingSends = PartitionsAtOnce * ChunkMessages }))
         {
-            await Parallel.ForEachAsync(Enumerable.Range(0, topic.Messages.Count), new ParallelOptions { MaxDegreeOfParallelism = 4, CancellationToken = cancel }, async (partition, _) =>
+            await Parallel.ForEachAsync(Enumerable.Range(0, topic.Messages.Count), new ParallelOptions { MaxDegreeOfParallelism = PartitionsAtOnce, CancellationToken = cancel }, async (partition, _) =>
             {
                 List<(SnapshotGroup Group, long Offset)> open =
                 [
@@ -140,6 +141,7 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
             DateTimeOffset deliverAt = DateTimeOffset.FromUnixTimeMilliseconds(saved.About.GetProperty("deliverAtMs").GetInt64());
             if (saved.About.GetProperty("scheduleKey").GetString() is { } key)
             {
+                await SendAsync(); // messages that are due at the same time keep their order
                 await client.Delayed.ReplaceAsync(name, key, message, deliverAt, cancel);
                 continue;
             }
@@ -148,15 +150,20 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
             bytes += (message.Key?.Length ?? 0) + (message.Value?.Length ?? 0);
             if (chunk.Count >= DelayedAtOnce || bytes >= DelayedBytes)
             {
+                await SendAsync();
+            }
+        }
+
+        await SendAsync();
+
+        async Task SendAsync()
+        {
+            if (chunk.Count > 0)
+            {
                 await client.Delayed.PublishAsync(name, chunk, cancel);
                 chunk.Clear();
                 bytes = 0;
             }
-        }
-
-        if (chunk.Count > 0)
-        {
-            await client.Delayed.PublishAsync(name, chunk, cancel);
         }
     }
 

@@ -1,3 +1,4 @@
+using GoQueue.Client.Telemetry;
 using GoQueue.Client.Transport;
 using GoQueue.Contracts.V1;
 using GoQueue.Core;
@@ -224,7 +225,20 @@ public sealed class GoQueueDelayed
     private Task<IReadOnlyList<DelayedReport>> SendAsync(string topic, IReadOnlyList<ProducerMessage> messages, Action<DelayedMessage, long> setTime, long millis, CancellationToken cancellationToken) =>
         SendAsync(topic, messages.Select(message => (message, millis)), setTime, cancellationToken);
 
-    private async Task<IReadOnlyList<DelayedReport>> SendAsync(string topic, IEnumerable<(ProducerMessage Message, long Millis)> messages, Action<DelayedMessage, long> setTime, CancellationToken cancellationToken)
+    private Task<IReadOnlyList<DelayedReport>> SendAsync(
+        string topic,
+        IEnumerable<(ProducerMessage Message, long Millis)> messages,
+        Action<DelayedMessage, long> setTime,
+        CancellationToken cancellationToken) => MessageSpans.SendDelayedAsync(
+            topic,
+            [.. messages.Select(static one => one.Message)],
+            traced => CallPublishAsync(topic, traced.Zip(messages.Select(static one => one.Millis)), setTime, cancellationToken));
+
+    private async Task<IReadOnlyList<DelayedReport>> CallPublishAsync(
+        string topic,
+        IEnumerable<(ProducerMessage Message, long Millis)> messages,
+        Action<DelayedMessage, long> setTime,
+        CancellationToken cancellationToken)
     {
         DelayedPublishRequest request = new() { Topic = topic };
         foreach ((ProducerMessage message, long millis) in messages)

@@ -8,12 +8,13 @@ using GoQueue.Core.Records;
 namespace GoQueue.Client;
 
 /// <summary>
-/// Sends messages. Messages are collected per partition and lane into batches, sent over connections of the producer's own, and sent again until they
+/// Sends messages. Messages are collected per partition into batches, sent over connections of the producer's own, and sent again until they
 /// are acknowledged or <see cref="ProducerOptions.DeliveryTimeout"/> is over. Make one per process and share it: every member is safe from any thread.
 /// </summary>
 /// <remarks>
-/// Messages that one thread sends to one partition with one priority are stored in that order, retries included (without idempotence, see
-/// <see cref="ProducerOptions.MaxInFlightPerPartition"/>).
+/// A partition stores messages in the order in which they were sent, whatever their priorities, and retries do not change that order.
+/// The exceptions are <see cref="ProducerOptions.KeepOrderAcrossPriorities"/> set to false and, without idempotence,
+/// <see cref="ProducerOptions.MaxInFlightPerPartition"/> above 1.
 /// </remarks>
 public sealed class GoQueueProducer : IAsyncDisposable
 {
@@ -69,7 +70,7 @@ public sealed class GoQueueProducer : IAsyncDisposable
         try
         {
             DeliveryReport report = await SendUntracedAsync(topic, message, cancellationToken).ConfigureAwait(false);
-            span.Sent(report);
+            span.Sent(report.Partition, report.Offset);
             return report;
         }
         catch (Exception failure)
@@ -109,8 +110,14 @@ public sealed class GoQueueProducer : IAsyncDisposable
         string topic, IReadOnlyList<ProducerMessage> messages, CancellationToken cancellationToken = default)
     {
         Task<DeliveryReport>[] pending = new Task<DeliveryReport>[messages.Count];
-        for (int i = 0; i < pending.Length; i++)
+        for (int i = 0, awaited = 0; i < pending.Length; i++)
         {
+            // A list that exceeds the buffer waits for its own earlier messages instead of failing with Overloaded.
+            while (awaited < i && context.WaitingSends >= context.Options.MaxWaitingSends)
+            {
+                await ((Task)pending[awaited++]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+
             pending[i] = SendAsync(topic, messages[i], cancellationToken).AsTask();
         }
 

@@ -32,5 +32,8 @@ internal sealed class MemoryBudget(long limit)
         return false;
     }
 
+    /// <summary>Counts memory that is already in use, even above the limit.</summary>
+    public void Charge(long bytes) => Interlocked.Add(ref used, bytes);
+
     public void Release(long bytes) => Interlocked.Add(ref used, -bytes);
 }

@@ -42,7 +42,7 @@ internal sealed partial class PartitionQueue
     {
         lock (gate)
         {
-            ref ProducerBatch? draft = ref open[(int)lane];
+            ref ProducerBatch? draft = ref DraftOf(lane);
             if (draft is not null && !draft.TryTake(message, context.Options.BatchBytes))
             {
                 Close(ref draft);

@@ -19,6 +19,7 @@ internal sealed partial class PartitionQueue
     private readonly Lock gate = new();
     private readonly ProducerBatch?[] open = new ProducerBatch?[(int)PriorityLane.Background + 1];
     private readonly Queue<ProducerBatch> closed = new();
+    private PriorityLane lastLane;
     private GoQueueException? gone;
     private int scheduled;
 
@@ -92,7 +93,7 @@ internal sealed partial class PartitionQueue
                 return Outdated;
             }
 
-            ref ProducerBatch? draft = ref open[(int)message.Priority];
+            ref ProducerBatch? draft = ref DraftOf(message.Priority);
             if (draft is not null && !draft.TryAppend(message, timestamp, DraftsMayGrow ? grown : usual, tag, source, reserved))
             {
                 Close(ref draft);
@@ -196,6 +197,23 @@ internal sealed partial class PartitionQueue
     {
         request.Add();
         batch.Flush = new FlushWaiter(request, batch.Flush);
+    }
+
+    /// <summary>
+    /// The open batch for the next message. A batch has one priority, so the batch of the previous message is closed when the priority
+    /// changes; otherwise a later message could join that batch and overtake this one. Called under the lock.
+    /// </summary>
+    private ref ProducerBatch? DraftOf(PriorityLane lane)
+    {
+        ref ProducerBatch? draft = ref open[(int)lane];
+        if (lane != lastLane && context.Options.KeepOrderAcrossPriorities && open[(int)lastLane] is { } previous)
+        {
+            previous.Shrink();
+            Close(ref open[(int)lastLane]);
+        }
+
+        lastLane = lane;
+        return ref draft;
     }
 
     private void Appended(ref ProducerBatch? draft)

@@ -13,6 +13,9 @@ namespace GoQueue.Client.Producing;
 /// </summary>
 internal sealed partial class ProducerBatch(PartitionQueue partition, PriorityLane lane, int knownPartitions, long createdAt, ProducerContext context)
 {
+    /// <summary>Approximate memory of a batch besides its messages: this object, the header and the tags.</summary>
+    private const int OverheadBytes = 1024;
+
     private RecordBatchBuilder? builder = context.Builders.Rent(lane, context.Options.Compression, context.Transaction is not null);
     private SharedBuffer? bytes;
     private long[] tags = [];
@@ -95,6 +98,23 @@ internal sealed partial class ProducerBatch(PartitionQueue partition, PriorityLa
 
         Appended(message.Partition is not null, tag, source, reserved);
         return true;
+    }
+
+    /// <summary>
+    /// Bounds the memory of a batch that is closed before it is full. With alternating priorities every message is such a batch, so the
+    /// batch returns its mostly empty builder and counts its overhead against <see cref="ProducerOptions.BufferBytes"/>.
+    /// </summary>
+    public void Shrink()
+    {
+        if (builder!.EstimatedSize < builder.Capacity / 2)
+        {
+            bytes = builder.Build();
+            context.Counters.BufferTaken();
+            ReturnBuilder();
+        }
+
+        context.Memory.Charge(OverheadBytes);
+        reservedBytes += OverheadBytes;
     }
 
     /// <summary>Gives the batch its identity and sequence; builds it the first time, later only the header and the checksum change.</summary>

@@ -49,6 +49,13 @@ public sealed record ProducerOptions
     /// </summary>
     public TimeSpan Linger { get; init; } = TimeSpan.FromMilliseconds(5);
 
+    /// <summary>
+    /// Whether a partition stores messages of different priorities in send order. Default true: every change of priority starts a new
+    /// batch. With false, each priority is batched separately. That is faster when priorities alternate, but only messages of the same
+    /// priority keep their order, even if they have the same key.
+    /// </summary>
+    public bool KeepOrderAcrossPriorities { get; init; } = true;
+
     /// <summary>Compression of batches that get smaller by it. Default none.</summary>
     public CompressionCodec Compression { get; init; } = CompressionCodec.None;
 

@@ -66,9 +66,51 @@ internal static class MessageSpans
         return message;
     }
 
-    public static void Sent(this Activity? span, in DeliveryReport report) => span?
-        .SetTag("messaging.destination.partition.id", report.Partition.ToString(CultureInfo.InvariantCulture))
-        .SetTag("messaging.goqueue.message.offset", report.Offset);
+    /// <summary>Publishes delayed messages in one request, with a <c>send</c> span for each message.</summary>
+    /// <param name="topic">Name of the topic.</param>
+    /// <param name="messages">The messages as the caller passed them.</param>
+    /// <param name="send">Publishes the messages, which carry their trace context by then.</param>
+    public static async Task<IReadOnlyList<DelayedReport>> SendDelayedAsync(
+        string topic, IReadOnlyList<ProducerMessage> messages, Func<IReadOnlyList<ProducerMessage>, Task<IReadOnlyList<DelayedReport>>> send)
+    {
+        if (!AreWanted)
+        {
+            return await send(messages).ConfigureAwait(false);
+        }
+
+        ProducerMessage[] traced = [.. messages];
+        Activity?[] spans = new Activity?[traced.Length];
+        Activity? parent = Activity.Current;
+        try
+        {
+            for (int i = 0; i < traced.Length; i++)
+            {
+                spans[i] = Send("send", topic, ref traced[i]);
+                Activity.Current = parent; // the spans are siblings
+            }
+
+            IReadOnlyList<DelayedReport> reports = await send(traced).ConfigureAwait(false);
+            for (int i = 0; i < reports.Count; i++)
+            {
+                spans[i].Sent(reports[i].Partition, reports[i].Offset);
+            }
+
+            return reports;
+        }
+        catch (Exception failure)
+        {
+            Array.ForEach(spans, span => span.Failed(failure));
+            throw;
+        }
+        finally
+        {
+            Array.ForEach(spans, static span => span?.Dispose());
+        }
+    }
+
+    public static void Sent(this Activity? span, int partition, long offset) => span?
+        .SetTag("messaging.destination.partition.id", partition.ToString(CultureInfo.InvariantCulture))
+        .SetTag("messaging.goqueue.message.offset", offset);
 
     public static void Failed(this Activity? span, Exception failure) => span?
         .SetTag("error.type", failure is GoQueueException refused ? refused.Code.ToString() : failure.GetType().FullName)

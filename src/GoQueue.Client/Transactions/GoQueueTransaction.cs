@@ -1,6 +1,7 @@
 using GoQueue.Client.Errors;
 using GoQueue.Client.Groups;
 using GoQueue.Client.Transactions;
+using GoQueue.Client.Telemetry;
 using GoQueue.Client.Transport;
 using GoQueue.Contracts.V1;
 using GoQueue.Core;
@@ -49,7 +50,7 @@ public sealed class GoQueueTransaction : IAsyncDisposable
 
     /// <summary>Stores messages of one topic; many in one call cost little more than one.</summary>
     /// <param name="topic">An existing topic.</param>
-    /// <param name="messages">Those of one partition and priority are stored in this order.</param>
+    /// <param name="messages">Each partition stores its messages in this order, whatever their priorities.</param>
     /// <param name="cancellationToken">Stops waiting; the transaction can only be aborted then.</param>
     public Task<IReadOnlyList<DeliveryReport>> PublishAsync(string topic, IReadOnlyList<ProducerMessage> messages, CancellationToken cancellationToken = default) =>
         messages.Count == 0 ? Task.FromResult<IReadOnlyList<DeliveryReport>>([]) : DoAsync(async () =>
@@ -67,19 +68,27 @@ public sealed class GoQueueTransaction : IAsyncDisposable
     /// <param name="cancellationToken">Stops waiting; the transaction can only be aborted then.</param>
     public Task<DelayedReport> PublishDelayedAsync(string topic, ProducerMessage message, DateTimeOffset deliverAt, CancellationToken cancellationToken = default)
     {
-        DelayedMessage delayed = new() { Message = WireMessage.Of(message), DeliverAtMs = Math.Max(0, deliverAt.ToUnixTimeMilliseconds()) };
-        DelayedPublishRequest request = new() { Topic = topic, Transaction = transaction, Messages = { delayed } };
-        if (message.Partition is { } asked)
-        {
-            request.Partition = asked;
-        }
+        return DoAsync(async () => (await MessageSpans.SendDelayedAsync(topic, [message], SendAsync).ConfigureAwait(false))[0]);
 
-        return DoAsync(async () =>
+        async Task<IReadOnlyList<DelayedReport>> SendAsync(IReadOnlyList<ProducerMessage> traced)
         {
-            PublishResult result = (await CallAsync("/goqueue.v1.Delayed/Publish", request, DelayedPublishResponse.Parser, cancellationToken).ConfigureAwait(false)).Results[0];
+            DelayedMessage delayed = new()
+            {
+                Message = WireMessage.Of(traced[0]),
+                DeliverAtMs = Math.Max(0, deliverAt.ToUnixTimeMilliseconds()),
+            };
+            DelayedPublishRequest request = new() { Topic = topic, Transaction = transaction, Messages = { delayed } };
+            if (message.Partition is { } asked)
+            {
+                request.Partition = asked;
+            }
+
+            DelayedPublishResponse response = await CallAsync(
+                "/goqueue.v1.Delayed/Publish", request, DelayedPublishResponse.Parser, cancellationToken).ConfigureAwait(false);
+            PublishResult result = response.Results[0];
             used.Add(new PartitionName(topic, result.Partition));
-            return new DelayedReport(topic, result.Partition, result.Offset);
-        });
+            return [new DelayedReport(topic, result.Partition, result.Offset)];
+        }
     }
 
     /// <summary>Cancels a delayed message, if the transaction is committed. Codes: AlreadyDelivered.</summary>

@@ -2,6 +2,7 @@ using GoQueue.Broker.Requests.Groups;
 using GoQueue.Broker.Requests.Redrives;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
+using GoQueue.Core.Records;
 using GoQueue.Metadata.Topics;
 using GoQueue.Storage.Directories;
 using GoQueue.Testing;
@@ -75,6 +76,27 @@ public sealed class RedriveTests
         Assert.Equal(RedriveState.Cancelled, (await broker.Redrives.CancelAsync(rest.Id, CancellationToken.None)).Value.State);
         Assert.Equal(ErrorCode.PreconditionFailed, (await broker.Redrives.StartAsync(rest.Id, CancellationToken.None)).Error.Code);
         Assert.Equal([rest.Id, id], broker.Redrives.List().Select(static redrive => redrive.Id));
+    }
+
+    [Fact]
+    public async Task Dead_lettering_and_redrive_keep_the_order_across_priorities()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition jobs = await broker.CreateAsync("jobs");
+        TopicPartition target = await broker.CreateAsync("target");
+        string[] values = [.. Enumerable.Range(0, 20).Select(static i => $"v{i}")];
+        for (int i = 0; i < values.Length; i++)
+        {
+            await broker.PublishAsync(jobs, Batches.Of((PriorityLane)(i % 5), values[i]));
+        }
+
+        Worker worker = new(broker.Groups, "workers", "jobs");
+        await broker.WhileTimePassesAsync(async () => await worker.SettleAsync(Settlement.Reject, await worker.PollAsync()));
+        long id = (await PlanAsync(broker, new RedriveChoice { To = "target", Rate = 14 })).Id; // seven per transaction
+        await broker.Redrives.StartAsync(id, CancellationToken.None);
+        await RunUntilAsync(broker, id, static redrive => redrive.State != RedriveState.Running);
+
+        Assert.Equal(values, (await broker.ReadAllAsync(target)).Select(static record => record.Split('=')[1]).Where(values.Contains));
     }
 
     private static async Task GiveUpAsync(TestBroker broker, params string[] messages)

@@ -97,16 +97,45 @@ public sealed class BatchingTests
         Assert.Equal(Enumerable.Range(0, 500).Select(i => $"v{i}").Prepend("warm"), stored[0].Values());
     }
 
-    [Fact]
-    public async Task Lanes_have_batches_of_their_own()
+    [Theory]
+    [InlineData(CompressionCodec.None)]
+    [InlineData(CompressionCodec.Zstd)]
+    public async Task Messages_of_different_priorities_are_stored_in_send_order(CompressionCodec codec)
     {
         await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);
         ScriptedPartition[] stored = fixture.Server.AddTopic("t");
-        GoQueueProducer producer = fixture.Producer();
+        GoQueueProducer producer = fixture.Producer(new ProducerOptions { Compression = codec });
 
-        await producer.SendBatchAsync("t", [.. Enumerable.Range(0, 50).Select(i => ProducerMessage.OfText("k", $"v{i}") with { Priority = (PriorityLane)(i % 5) })]);
+        await producer.SendBatchAsync("t", Alternating(50));
 
-        Assert.Equal(50, stored[0].Headers().Sum(header => header.Records));
+        Assert.Equal(Enumerable.Range(0, 50).Select(i => $"v{i}"), stored[0].Values());
+        Assert.Equal(Enumerable.Range(0, 50).Select(i => (PriorityLane)(i % 5)), stored[0].Headers().Select(header => header.Lane));
+    }
+
+    [Fact]
+    public async Task A_list_of_alternating_priorities_that_exceeds_the_buffer_is_stored_in_order()
+    {
+        await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);
+        ScriptedPartition[] stored = fixture.Server.AddTopic("t");
+        GoQueueProducer producer = fixture.Producer(new ProducerOptions { BufferBytes = 64 << 10, MaxWaitingSends = 20 });
+
+        await producer.SendBatchAsync("t", Alternating(500));
+
+        Assert.Equal(Enumerable.Range(0, 500).Select(i => $"v{i}"), stored[0].Values());
+    }
+
+    [Fact]
+    public async Task Priorities_are_batched_separately_when_their_order_is_not_required()
+    {
+        await using ClientFixture fixture = await ClientFixture.StartAsync();
+        ScriptedPartition[] stored = fixture.Server.AddTopic("t");
+        GoQueueProducer producer = fixture.Producer(new ProducerOptions { KeepOrderAcrossPriorities = false });
+
+        Task sent = producer.SendBatchAsync("t", Alternating(50));
+        await producer.FlushAsync();
+        await sent;
+
+        Assert.Equal([10, 10, 10, 10, 10], stored[0].Headers().Select(header => header.Records));
         Assert.Equal(5, stored[0].Headers().Select(header => header.Lane).Distinct().Count());
     }
 
@@ -187,4 +216,7 @@ public sealed class BatchingTests
 
     internal static ProducerMessage[] Messages(int from, int count, string? key = "k") =>
         [.. Enumerable.Range(from, count).Select(i => ProducerMessage.OfText(key, $"v{i}"))];
+
+    private static ProducerMessage[] Alternating(int count) =>
+        [.. Enumerable.Range(0, count).Select(i => ProducerMessage.OfText("k", $"v{i}") with { Priority = (PriorityLane)(i % 5) })];
 }

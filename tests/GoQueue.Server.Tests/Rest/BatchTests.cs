@@ -38,6 +38,24 @@ public sealed class BatchTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     }
 
     [Fact]
+    public async Task Alternating_priorities_are_stored_in_request_order_and_once_after_a_retry()
+    {
+        await node.CreateTopicAsync("mixed");
+        long producer = (await node.SendAsync("POST", "/v1/producers", "{}")).Json.GetProperty("producer").GetInt64();
+        string[] values = [.. Enumerable.Range(0, 1500).Select(i => $"v{i}")];
+        string messages = string.Join(',', values.Select((value, i) => $$"""{"value":"{{value}}","priority":"{{(i % 2 == 0 ? "low" : "high")}}"}"""));
+
+        for (int attempt = 0; attempt < 2; attempt++)
+        {
+            string path = $"/v1/topics/mixed/batch?producer={producer}&number=0";
+            Assert.Equal(HttpStatusCode.OK, (await node.SendAsync("POST", path, $$"""{"messages":[{{messages}}]}""")).Status);
+        }
+
+        JsonElement stored = (await node.ReadAsync("mixed", "?limit=10000")).GetProperty("messages");
+        Assert.Equal(values, stored.EnumerateArray().Select(message => message.GetProperty("value").GetString()));
+    }
+
+    [Fact]
     public async Task More_than_one_batch_holds_goes_into_several_in_order()
     {
         await node.CreateTopicAsync("several", settings: """{"maxMessageBytes":2048}""");

@@ -63,6 +63,35 @@ public sealed class ClientTelemetryTests
             metrics.Select(static metric => metric.Name).Distinct().Order());
     }
 
+    [Fact]
+    public async Task Every_delayed_publish_has_a_span_and_carries_its_context()
+    {
+        List<Activity> spans = [];
+        using TracerProvider tracing = Sdk.CreateTracerProviderBuilder().AddSource(GoQueueTelemetry.SourceName).AddInMemoryExporter(spans).Build();
+        await using TestNode node = await TestNode.StartAsync();
+        await using GoQueueClient client = GoQueueClient.Connect($"http://{node.Host.Addresses.Grpc}");
+        await client.Admin.CreateTopicAsync("later", 1);
+        ProducerMessage message = ProducerMessage.OfText(null, "a");
+        DateTimeOffset due = DateTimeOffset.UtcNow.AddHours(1);
+        using Activity request = new Activity("request").Start();
+
+        await client.Delayed.PublishAsync("later", [message, message], due);
+        await client.Delayed.ReplaceAsync("later", "reminder", message, due);
+        await using (GoQueueTransaction transaction = await client.Transactions.BeginAsync("delays"))
+        {
+            await transaction.PublishDelayedAsync("later", message, due);
+            await transaction.CommitAsync();
+        }
+
+        IReadOnlyList<WaitingMessage> waiting = [];
+        await GoQueue.Testing.Eventually.TrueAsync(async () => (waiting = await client.Delayed.ListAsync("later")).Count == 4, "all are scheduled");
+        Activity[] sent = [.. spans.ToArray().Where(static span => span?.DisplayName == "send later")];
+        Assert.All(sent, span => Assert.Equal(request.SpanId, span.ParentSpanId));
+        Assert.Equal(
+            sent.Select(static span => span.Id).Order(),
+            waiting.Select(static one => Encoding.UTF8.GetString(one.Headers.Single(static header => header.Key == "traceparent").Value.Span)).Order());
+    }
+
     /// <summary>Method: a request with more baggage than fits sends messages. Their handler gets on with what fits.</summary>
     [Fact]
     public async Task W2_baggage_goes_with_a_message_in_whole_members_up_to_the_limits()

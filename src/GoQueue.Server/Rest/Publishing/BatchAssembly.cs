@@ -10,15 +10,15 @@ using GoQueue.Server.Rest.Json;
 namespace GoQueue.Server.Rest.Publishing;
 
 /// <summary>
-/// Sorts the messages of one batch request into record batches, one for each partition and lane, more when one is full. Messages of one
-/// partition and lane keep their order. Either every message found its place, or nothing is published.
+/// Packs the messages of one batch request into record batches. A partition gets a new batch when the priority changes or the batch is
+/// full, so the partition stores its messages in request order. If any message is invalid, nothing is published.
 /// </summary>
 internal sealed class BatchAssembly(TopicImage topic, KeylessSpread spread, int maxMessages, int? keyless = null, string? idempotencyKey = null, ProducerIdentity? producer = null) : IDisposable
 {
     /// <summary>So many bytes of delayed messages go into one record of the log, and one more message.</summary>
     private const long MaxDelayedBytes = 256 << 10;
 
-    private readonly Dictionary<(int Partition, PriorityLane Lane, int? Known), OpenBatch> open = [];
+    private readonly Dictionary<(int Partition, int? Known), OpenBatch> open = [];
     private readonly List<SealedBatch> batches = [];
     private readonly List<(int Batch, int Delta, UnixMillis? DeliverAt)> places = [];
     private readonly Dictionary<(int Partition, int Known), OpenDelays> openDelays = [];
@@ -134,7 +134,7 @@ internal sealed class BatchAssembly(TopicImage topic, KeylessSpread spread, int 
     {
         // Messages without a key stay together: one turn of the spread for each request makes fewer and larger batches.
         keylessPartition = keylessPartition < 0 ? spread.Next(topic) : keylessPartition;
-        (int Partition, PriorityLane, int? Known) target = (spread.Choose(topic, message, body, parser.Arena, keylessPartition), message.Lane, null);
+        (int Partition, int? Known) target = (spread.Choose(topic, message, body, parser.Arena, keylessPartition), null);
         if (message.DeliverAt(delaysFrom) is { } deliverAt)
         {
             PlaceLater(target.Partition, deliverAt, message, body, parser, now);
@@ -144,12 +144,17 @@ internal sealed class BatchAssembly(TopicImage topic, KeylessSpread spread, int 
         if (message.Partition is null && producer is null
             && EarlierPlaces.FirstOf(topic, new PartitionIndex(target.Partition), TimeSpan.FromMilliseconds(topic.Settings.DeduplicationWindowMillis), now) is var (first, known) && first.Value != target.Partition)
         {
-            target = (first.Value, message.Lane, known); // all of them, with an id or without: they stay in order
+            target = (first.Value, known); // all of them, with an id or without: they stay in order
         }
 
         if (!open.TryGetValue(target, out OpenBatch batch))
         {
-            batch = Start(new RecordBatchBuilder(), target);
+            batch = Start(new RecordBatchBuilder(), target, message.Lane);
+        }
+        else if (batch.Lane != message.Lane)
+        {
+            Seal(batch);
+            batch = Start(batch.Builder, target, message.Lane);
         }
 
         isPinned |= message.Partition is not null;
@@ -159,7 +164,7 @@ internal sealed class BatchAssembly(TopicImage topic, KeylessSpread spread, int 
             if (batch.Builder.Count > 0)
             {
                 Seal(batch);
-                batch = Start(batch.Builder, target);
+                batch = Start(batch.Builder, target, message.Lane);
             }
 
             if (!MessageAppender.TryAppend(batch.Builder, message, parser, body, now, topic.Settings.MaxMessageBytes))
@@ -203,10 +208,10 @@ internal sealed class BatchAssembly(TopicImage topic, KeylessSpread spread, int 
         new(ErrorCode.MessageTooLarge, $"it does not fit into the {topic.Settings.MaxMessageBytes} bytes that topic {topic.Name} allows");
 
     /// <summary>Takes the next place in the order of publishing; the bytes come when it is sealed.</summary>
-    private OpenBatch Start(RecordBatchBuilder builder, (int Partition, PriorityLane Lane, int? Known) target)
+    private OpenBatch Start(RecordBatchBuilder builder, (int Partition, int? Known) target, PriorityLane lane)
     {
-        builder.Reset(lane: target.Lane);
-        OpenBatch batch = new(builder, batches.Count);
+        builder.Reset(lane: lane);
+        OpenBatch batch = new(builder, batches.Count, lane);
         batches.Add(new SealedBatch(target.Partition, null) { KnownPartitions = target.Known });
         open[target] = batch;
         return batch;
@@ -222,7 +227,7 @@ internal sealed class BatchAssembly(TopicImage topic, KeylessSpread spread, int 
         }
     }
 
-    private readonly record struct OpenBatch(RecordBatchBuilder Builder, int Index);
+    private readonly record struct OpenBatch(RecordBatchBuilder Builder, int Index, PriorityLane Lane);
 
     private readonly record struct OpenDelays(List<DelayedMessage> Messages, int Index);
 }

@@ -104,7 +104,33 @@ internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, Keyles
             receipts[i] = MovedMessages.Concerns(requests[i], receipts[i]) ? await rest.Moved().PublishAsync(requests[i], receipts[i].Repeats) : receipts[i];
         }
 
+        if (publish.Producer is not null)
+        {
+            AcceptOldDuplicates(assembly.Batches, receipts);
+        }
+
         return receipts;
+    }
+
+    /// <summary>
+    /// A partition remembers the offsets of a producer's last five batches only. When a request with more batches is retried, the older
+    /// batches fail with DuplicateSequence. Such a batch is as durable as the acknowledged batch after it, so it succeeds without offsets.
+    /// </summary>
+    private static void AcceptOldDuplicates(IReadOnlyList<SealedBatch> batches, PublishReceipt[] receipts)
+    {
+        Dictionary<int, PublishReceipt> later = [];
+        for (int i = receipts.Length - 1; i >= 0; i--)
+        {
+            if (receipts[i].IsOk && batches[i].Delayed is null)
+            {
+                later[batches[i].Partition] = receipts[i];
+            }
+            else if (receipts[i].Error.Code == ErrorCode.DuplicateSequence
+                && later.TryGetValue(batches[i].Partition, out PublishReceipt next))
+            {
+                receipts[i] = new PublishReceipt(default, Offset.None, UnixMillis.None, next.Replicas, next.Flushed);
+            }
+        }
     }
 
     private async Task<PublishReceipt> ScheduleAsync(IDelayedRequests requests, TopicImage topic, TopicPartition partition, IReadOnlyList<DelayedMessage> messages, bool isByKey) =>
