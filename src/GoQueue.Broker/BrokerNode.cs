@@ -38,21 +38,14 @@ public sealed class BrokerNode : IAsyncDisposable
     private readonly PartitionTable partitions;
     private readonly BrokerReplication replication;
     private readonly CancellationTokenSource stopping = new();
-    private readonly Task following;
-    private readonly Task maintaining;
-    private readonly Task scrubbing;
-    private readonly Task delivering;
-    private readonly Task counting;
-    private readonly Task ending;
-    private readonly Task forgetting;
-    private readonly Task delaying;
-    private readonly Task tracing;
+    private readonly BackgroundWork background;
     private readonly TraceWriter? traces;
     private readonly Func<UnixMillis, UnixMillis?> nextDue;
     private readonly GroupMembership membership;
     private readonly TransactionCoordinator transactions;
     private readonly RedriveRounds redrives;
     private int closed;
+    private bool hasWorkEnded; // abandoned work may still open a partition or write to one
 
     private BrokerNode(BrokerOptions options, BrokerEnvironment environment, IMetadataLog metadata, PartitionTable partitions, BrokerReplication replication, TraceWriter? traces)
     {
@@ -90,16 +83,20 @@ public sealed class BrokerNode : IAsyncDisposable
         CatchUps = new CatchUpRequests(options.Node, partitions, metadata, environment.Peers);
         this.traces = traces;
         Traces = new TraceRequests(new TraceNodes(options.Node, traces, metadata, environment.Peers), metadata);
-        BackgroundWork background = new(environment.Time, environment.Logger, stopping.Token);
-        tracing = traces is null ? Task.CompletedTask : background.RunAsync("writing traces", traces.RunAsync);
-        following = background.RunAsync("following the metadata log", partitions.FollowAsync);
-        maintaining = background.RunAsync("maintenance", new MaintenanceRounds(options, environment, partitions).RunAsync);
-        scrubbing = background.RunAsync("scrubbing", new ScrubRounds(options, environment, partitions).RunAsync);
-        delivering = background.RunAsync("taking back leases", new DeliveryRounds(environment, partitions, deliveries, written).RunAsync);
-        ending = background.RunAsync("ending splits", new SplitEnds(environment, partitions, metadata).RunAsync);
-        forgetting = background.RunAsync("removing deleted topics", new DeletedTopicRounds(options.Node, environment, partitions, metadata).RunAsync);
-        delaying = background.RunAsync("delivering what is due", due.RunAsync);
-        counting = background.RunAsync("counting what groups have left", new GroupLag(environment, partitions, metadata).RunAsync);
+        background = new BackgroundWork(environment.Time, environment.Logger, stopping.Token);
+        if (traces is not null)
+        {
+            background.Start("writing traces", traces.RunAsync);
+        }
+
+        background.Start("following the metadata log", partitions.FollowAsync);
+        background.Start("maintenance", new MaintenanceRounds(options, environment, partitions).RunAsync);
+        background.Start("scrubbing", new ScrubRounds(options, environment, partitions).RunAsync);
+        background.Start("expiring leases", new DeliveryRounds(environment, partitions, deliveries, written).RunAsync);
+        background.Start("ending splits", new SplitEnds(environment, partitions, metadata).RunAsync);
+        background.Start("removing deleted topics", new DeletedTopicRounds(options.Node, environment, partitions, metadata).RunAsync);
+        background.Start("delivering delayed messages", due.RunAsync);
+        background.Start("measuring consumer lag", new GroupLag(environment, partitions, metadata, Routes).RunAsync);
         environment.Metrics.Observe("goqueue.groups.held.messages", null, "Messages that wait for an earlier one of their key, in groups that keep the order of keys.", () => deliveries.Held);
         environment.Metrics.Groups.ObserveInFlight(deliveries.InFlightIn);
         environment.Metrics.Observe("goqueue.groups.in.flight", null, "Messages that consumers of groups have leased from partitions led here.", () => deliveries.InFlight);
@@ -170,7 +167,7 @@ public sealed class BrokerNode : IAsyncDisposable
     public void OnPartitionFailure(Action<TopicPartition> receiver) => replication.FailureReceiver = receiver;
 
     /// <summary>After <see cref="CloseAsync"/>: everything that was acknowledged is on the disk, for the marker of a clean stop.</summary>
-    public bool IsClosedCleanly => partitions.IsClosedCleanly;
+    public bool IsClosedCleanly => hasWorkEnded && partitions.IsClosedCleanly;
 
     /// <summary>Tells the fetchers that the registration was made or a link came up, so that nothing waits for the end of a pause.</summary>
     public void RetryReplicationNow() => replication.RetryNow();
@@ -210,7 +207,10 @@ public sealed class BrokerNode : IAsyncDisposable
     public UnixMillis? NextDue(UnixMillis time) => nextDue(time);
 
     /// <summary>Stops taking requests, answers those taken, closes every partition cleanly. Idempotent.</summary>
-    /// <param name="hurry">Cancelled when there is no time left: partitions that are still open are only flushed then, and the next start verifies the ends of their logs.</param>
+    /// <param name="hurry">
+    /// Cancelled when there is no time left. Background work is then abandoned, open partitions are only flushed, and the next start
+    /// verifies the ends of their logs.
+    /// </param>
     public async Task CloseAsync(CancellationToken hurry = default)
     {
         if (Interlocked.Exchange(ref closed, 1) != 0)
@@ -218,22 +218,19 @@ public sealed class BrokerNode : IAsyncDisposable
             return;
         }
 
+        traces?.BeginStop(hurry);
         stopping.Cancel();
-        await membership.CloseAsync();
-        await transactions.CloseAsync();
-        await following;
-        await maintaining;
-        await scrubbing;
-        await delivering;
-        await counting;
-        await ending;
-        await forgetting;
-        await delaying;
-        await tracing;
-        traces?.Dispose();
-        await replication.StopAsync();
+        background.Add("coordinating groups", membership.CloseAsync());
+        background.Add("coordinating transactions", transactions.CloseAsync());
+        hasWorkEnded = await background.EndAsync(hurry);
+        background.Add("replication", replication.StopAsync());
+        hasWorkEnded &= await background.EndAsync(hurry);
         await partitions.CloseAsync(hurry);
-        stopping.Dispose();
+        if (hasWorkEnded)
+        {
+            traces?.Dispose();
+            stopping.Dispose();
+        }
     }
 
     public async ValueTask DisposeAsync() => await CloseAsync();

@@ -7,4 +7,7 @@ internal static partial class Log
 {
     [LoggerMessage(2110, LogLevel.Warning, "Steps in the lives of messages could not be written and are dropped, until the disk takes them again")]
     public static partial void TracesNotWritten(ILogger logger, Exception failure);
+
+    [LoggerMessage(2111, LogLevel.Warning, "Dropped {Count} trace events that could not be written before the shutdown")]
+    public static partial void TracesDroppedAtStop(ILogger logger, long count);
 }

@@ -54,6 +54,9 @@ internal static partial class Log
     [LoggerMessage(2012, LogLevel.Critical, "Work in the background failed and begins again: {Work}")]
     public static partial void WorkFailed(ILogger logger, Exception failure, string work);
 
+    [LoggerMessage(2089, LogLevel.Warning, "The shutdown continues without waiting for background work: {Work}")]
+    public static partial void WorkAbandoned(ILogger logger, string work);
+
     [LoggerMessage(2013, LogLevel.Information, "Compacted partition {Partition}: {Before} to {After} bytes")]
     public static partial void Compacted(ILogger logger, TopicPartition partition, long before, long after);
 

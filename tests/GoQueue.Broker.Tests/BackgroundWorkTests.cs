@@ -31,4 +31,18 @@ public sealed class BackgroundWorkTests
         await work;
         Assert.Equal(2, begun);
     }
+
+    [Fact]
+    public async Task Work_that_ignores_the_shutdown_is_abandoned_when_the_time_is_up()
+    {
+        using CancellationTokenSource hurry = new();
+        BackgroundWork background = new(TimeProvider.System, NullLogger.Instance, CancellationToken.None);
+        background.Start("stuck", static _ => new TaskCompletionSource().Task);
+
+        Task<bool> ending = background.EndAsync(hurry.Token);
+        Assert.False(ending.IsCompleted);
+        await hurry.CancelAsync();
+
+        Assert.False(await ending);
+    }
 }

@@ -200,9 +200,16 @@ internal sealed class DeliveryTable(DeliveryServices services)
 
     private async ValueTask<OperationReply> AwaitAsync(ILeaderPartition partition, LeaseRequest request, TimeSpan maxWait, CancellationToken cancellationToken)
     {
-        if (!(await OpenAsync(partition, request.Group, null, 0, request.Order)).TryGet(out GroupDelivery? delivery, out Error refused))
+        // A wait of zero only subscribes: it creates the group's offset in this partition (see GroupSubscriptions).
+        GroupStart? start = maxWait == TimeSpan.Zero ? request.Start : null;
+        if (!(await OpenAsync(partition, request.Group, start, request.Epoch, request.Order)).TryGet(out GroupDelivery? delivery, out Error refused))
         {
             return OperationReply.Refused(refused);
+        }
+
+        if (start is not null)
+        {
+            return OperationReply.Of(default);
         }
 
         if (delivery.Before.Count > 0 || (request.KeepsOrder && !delivery.MayBegin))

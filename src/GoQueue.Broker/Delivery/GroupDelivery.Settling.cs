@@ -195,16 +195,17 @@ internal sealed partial class GroupDelivery
         }
 
         bool isSettling = false;
+        int isRecorded = 0;
         MessageRun told = run with { History = run.History with { Failures = run.History.FailureCount } };
         Error moved = await services.DeadLetters.MoveAsync(partition, new GivenUp(told, groupName, reason, transaction =>
         {
             isSettling = true;
-            return EnlistAsync(transaction, [run], CursorRecords.Settled(group, [new OffsetRange(run.First, run.End)], Wall), rest: rest);
+            SharedBuffer settled = CursorRecords.Settled(group, [new OffsetRange(run.First, run.End)], Wall);
+            return EnlistAsync(transaction, [run], settled, rest: rest, deadLettered: RecordDeadLetters);
         }));
         if (moved.Code == ErrorCode.None)
         {
-            services.Metrics.DeadLetters(run.Count);
-            TraceFailure(TraceStep.DeadLettered, run, reason);
+            RecordDeadLetters();
         }
 
         NoteLetters(run, groupName, moved);
@@ -219,6 +220,16 @@ internal sealed partial class GroupDelivery
         }
 
         return moved;
+
+        // The response to the commit and the commit marker arrive in either order, and the response can be lost.
+        void RecordDeadLetters()
+        {
+            if (Interlocked.Exchange(ref isRecorded, 1) == 0)
+            {
+                services.Metrics.DeadLetters(run.Count);
+                TraceFailure(TraceStep.DeadLettered, run, reason);
+            }
+        }
     }
 
     /// <summary>None when the dead-letter topic may be asked; else it refused a moment ago, and the messages rest.</summary>

@@ -87,9 +87,16 @@ internal sealed partial class GroupDelivery
     }
 
     /// <summary>Notes what is to become of messages when the transaction is committed. Refused: they are delivered again, and the transaction says nothing of them.</summary>
-    private async ValueTask<Error> EnlistAsync(ProducerIdentity transaction, List<MessageRun> runs, SharedBuffer records, PositionOrder? position = null, string? reason = null, TimeSpan rest = default)
+    private async ValueTask<Error> EnlistAsync(
+        ProducerIdentity transaction,
+        List<MessageRun> runs,
+        SharedBuffer records,
+        PositionOrder? position = null,
+        string? reason = null,
+        TimeSpan rest = default,
+        Action? deadLettered = null)
     {
-        Undecided one = new(transaction, runs, position, reason, rest);
+        Undecided one = new(transaction, runs, position, reason, rest) { DeadLettered = deadLettered };
         lock (gate)
         {
             undecided.Add(one); // before it is stored: the end may come at once
@@ -152,7 +159,14 @@ internal sealed partial class GroupDelivery
             if (cursor is null || cursor.IsSettled(run.First))
             {
                 leases.End(run.First, run.End);
-                Trace(TraceStep.Acked, run, isInTransaction: true);
+                if (one.DeadLettered is { } deadLettered)
+                {
+                    deadLettered();
+                }
+                else
+                {
+                    Trace(TraceStep.Acked, run, isInTransaction: true);
+                }
             }
             else if (cursor.FailureOf(run.First) is { } failure && failure.Failures > run.History.Failures)
             {
@@ -193,6 +207,9 @@ internal sealed partial class GroupDelivery
         public string? Reason => reason;
 
         public TimeSpan Rest => rest;
+
+        /// <summary>Set when the transaction dead-letters the messages instead of acknowledging them. Called after the commit.</summary>
+        public Action? DeadLettered { get; init; }
 
         /// <summary>The fold knows of it, or never will.</summary>
         public bool IsStored { get; set; }

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
@@ -8,10 +9,15 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Delivery;
 
-/// <summary>Counts what groups have left to do in the partitions led here, whether or not anybody reads: a group without consumers is the one to warn of.</summary>
-internal sealed class GroupLag(BrokerEnvironment environment, PartitionTable partitions, IMetadataLog metadata)
+/// <summary>
+/// Measures consumer lag for the metrics, whether or not a group has consumers. The sum over all nodes is a group's lag. Each leader
+/// reports the partitions in which the group has a committed offset; <see cref="UnreadLag"/> adds the other partitions of those topics.
+/// </summary>
+internal sealed class GroupLag(BrokerEnvironment environment, PartitionTable partitions, IMetadataLog metadata, IPartitionRoutes routes)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
+
+    private readonly UnreadLag unread = new(routes);
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -20,7 +26,7 @@ internal sealed class GroupLag(BrokerEnvironment environment, PartitionTable par
         {
             while (await timer.WaitForNextTickAsync(cancellationToken))
             {
-                environment.Metrics.Groups.Lag = await CountAsync();
+                environment.Metrics.Groups.Lag = await CountAsync(cancellationToken);
             }
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
@@ -29,7 +35,7 @@ internal sealed class GroupLag(BrokerEnvironment environment, PartitionTable par
         }
     }
 
-    private async Task<IReadOnlyList<Measurement<long>>> CountAsync()
+    private async Task<IReadOnlyList<Measurement<long>>> CountAsync(CancellationToken cancellationToken)
     {
         PartitionLoop[] led = [.. partitions.InOrder().Where(loop => loop.LeadingEpoch != LeaderEpoch.None && loop.HasGroups)];
         Result<(GroupId Group, long Messages)[]>[] counts = new Result<(GroupId, long)[]>[led.Length];
@@ -37,6 +43,7 @@ internal sealed class GroupLag(BrokerEnvironment environment, PartitionTable par
 
         MetadataImage image = metadata.Image;
         SortedDictionary<(string Group, string Topic), long> lags = [];
+        List<(GroupId Group, TopicPartition Partition)> read = [];
         for (int i = 0; i < led.Length; i++)
         {
             if (!counts[i].TryGet(out (GroupId Group, long Messages)[]? groups, out _) || !image.TryGetTopic(led[i].Partition.Topic, out TopicImage? topic))
@@ -49,8 +56,14 @@ internal sealed class GroupLag(BrokerEnvironment environment, PartitionTable par
                 if (image.TryGetGroup(id, out GroupImage? group))
                 {
                     lags[(group.Name, topic.Name)] = lags.GetValueOrDefault((group.Name, topic.Name)) + messages;
+                    read.Add((id, led[i].Partition));
                 }
             }
+        }
+
+        foreach ((string group, string topic, long messages) in await unread.CountAsync(image, read, cancellationToken))
+        {
+            lags[(group, topic)] = lags.GetValueOrDefault((group, topic)) + messages;
         }
 
         return [.. lags.Select(lag => new Measurement<long>(lag.Value, new KeyValuePair<string, object?>("group", lag.Key.Group), new KeyValuePair<string, object?>("topic", lag.Key.Topic)))];

@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Metadata.Groups;
 using GoQueue.Partitions;
 using GoQueue.Partitions.Cursors;
 
@@ -11,6 +12,11 @@ internal sealed record GroupPosition(Offset Start, long Lag)
     public static GroupPosition Of(PartitionState state, GroupId group, Offset logStart, Offset end) => state.Cursors.TryGet(group, out GroupCursor? cursor)
         ? new GroupPosition(cursor.Start, state.Cursors.CountUnsettled(cursor, logStart, end))
         : new GroupPosition(Offset.None, 0);
+
+    /// <summary>Where a group starts in a partition that it has not read. A partition added after the group is read from its start.</summary>
+    /// <param name="addedAt">None for a partition that the topic was created with.</param>
+    public static GroupStart StartOf(GroupImage group, UnixMillis addedAt) =>
+        !addedAt.IsNone && addedAt.Value >= group.Created.Value ? GroupStart.Earliest : group.Start;
 
     /// <summary>Where a leadership begins to deliver: what is not settled is delivered again, and what has failed rests as long as it was told to.</summary>
     /// <param name="now">Monotonic, and <paramref name="wall"/> the same moment by the clock on the wall.</param>

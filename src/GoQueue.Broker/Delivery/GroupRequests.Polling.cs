@@ -23,6 +23,7 @@ internal sealed partial class GroupRequests
 
     private readonly TroubledPartitions troubled = new(time);
     private readonly ConsumerRooms rooms = new(routes, metadata, time);
+    private readonly GroupSubscriptions subscriptions = new(routes, metadata);
     private int turn; // where the next poll begins, so that no partition is always first
 
     public async ValueTask<Result<PollResult>> PollAsync(PollRequest request, CancellationToken cancellationToken)
@@ -49,6 +50,11 @@ internal sealed partial class GroupRequests
                 sources = sources with { IsResumed = true };
             }
 
+            if (!sources.IsExclusive && !sources.Group.IsPaused && sources.Partitions.Count > 1)
+            {
+                await SubscribeAsync(sources, request);
+            }
+
             ConsumerRoom? room = sources.IsExclusive || sources.Group.IsPaused ? null : await rooms.EnterAsync(sources.Group.Id, request.Consumer, sources.MaxInFlight);
             Result<PollResult> polled = sources.Group.IsPaused ? sources.ToResult([], request.Received) : await WalkAsync(request, sources, room, ready is null ? sources.Partitions : [.. sources.Partitions.Intersect(ready)]);
             TimeSpan left = request.MaxWait - time.GetElapsedTime(started);
@@ -64,6 +70,9 @@ internal sealed partial class GroupRequests
 
     /// <summary>Messages may be leased that never come, and the member does not say what it got: it must not commit past them without knowing, so it is told at once.</summary>
     private static bool MayHideLeases(Error failure, Sources sources, PollRequest request) => ErrorCodes.IsOutcomeUnknown(failure.Code) && sources.IsExclusive && request.Received is null;
+
+    private Task SubscribeAsync(Sources sources, PollRequest request) => subscriptions.OpenAsync(
+        sources.Group.Id, sources.Partitions, static source => source.Partition, source => sources.LeaseOf(source, request));
 
     private async ValueTask<Error> ResumeAsync(Sources sources)
     {
@@ -279,11 +288,7 @@ internal sealed partial class GroupRequests
 
     /// <param name="Epoch">Of the assignment.</param>
     /// <param name="AddedAt">None when the topic began with it.</param>
-    private sealed record Source(string Topic, TopicPartition Partition, int Epoch, UnixMillis AddedAt)
-    {
-        /// <summary>A group that begins at the end reads the partition from its start then: everything in it came after the group.</summary>
-        public bool IsAddedAfter(UnixMillis created) => !AddedAt.IsNone && AddedAt.Value >= created.Value;
-    }
+    private sealed record Source(string Topic, TopicPartition Partition, int Epoch, UnixMillis AddedAt);
 
     /// <param name="Member">Number of the member; 0 for who is none.</param>
     private sealed record Sources(GroupImage Group, int Member, IReadOnlyList<Source> Partitions, int MaxInFlight, TimeSpan? Visibility)
@@ -304,7 +309,7 @@ internal sealed partial class GroupRequests
                     || (now.TryGetMember(Member, out _) && now.PartitionsOf(Member).Assigned.SequenceEqual(Partitions.Select(static source => source.Partition)))));
 
         public LeaseRequest LeaseOf(Source source, PollRequest request) =>
-            new(Group.Id, source.Epoch, source.IsAddedAfter(Group.Created) ? GroupStart.Earliest : Group.Start, request.MaxMessages, request.MaxBytes, MaxInFlight, IsExclusive ? Visibility : request.Visibility ?? Visibility, request.Consumer)
+            new(Group.Id, source.Epoch, GroupPosition.StartOf(Group, source.AddedAt), request.MaxMessages, request.MaxBytes, MaxInFlight, IsExclusive ? Visibility : request.Visibility ?? Visibility, request.Consumer)
             {
                 Order = Group.Order,
                 Received = !IsExclusive ? null : request.Received?.Of(source.Partition) ?? (IsResumed ? 0 : null),

@@ -98,15 +98,7 @@ internal sealed partial class GroupRequests
             return refused;
         }
 
-        IReadOnlyList<TopicPartition> partitions = await PartitionsOfAsync(image, cancellationToken);
-        GroupPartition[] stands = new GroupPartition[partitions.Count];
-        await TaskWaiting.AllAsync(Enumerable.Range(0, stands.Length).Select(async i =>
-        {
-            string topic = NameOf(partitions[i].Topic);
-            Result<GroupPartition> stand = await StandAsync(image, topic, partitions[i], cancellationToken);
-            stands[i] = stand.TryGet(out GroupPartition? known, out Error why) ? known : new GroupPartition(topic, partitions[i], MemberOf(image, partitions[i]), Offset.None, Offset.None, 0, 0, 0, why);
-        }));
-        return membership.Describe(image) with { Partitions = stands };
+        return membership.Describe(image) with { Partitions = await PartitionsOfAsync(image, cancellationToken) };
     }
 
     public async ValueTask<Result<IReadOnlyList<CommittedPosition>>> PositionsAsync(string group, IReadOnlyList<TopicPartition> partitions, CancellationToken cancellationToken)
@@ -149,7 +141,8 @@ internal sealed partial class GroupRequests
             return new Error(ErrorCode.Internal, $"the leader of {partition} answered something else than a position");
         }
 
-        if (stand.Committed.IsNone && group?.Start == GroupStart.Latest)
+        bool startsAtEnd = group is not null && GroupPosition.StartOf(group, AddedAt(partition)) == GroupStart.Latest;
+        if (stand.Committed.IsNone && startsAtEnd)
         {
             stand = stand with { Lag = 0, OldestAt = UnixMillis.None };
         }
@@ -159,6 +152,7 @@ internal sealed partial class GroupRequests
         {
             DeadLetterError = stand.LettersRefused.Length > 0 ? stand.LettersRefused : null,
             IsUndecided = stand.IsUndecided,
+            Start = startsAtEnd ? stand.End : stand.Start,
         };
     }
 

@@ -8,6 +8,7 @@ using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Delivery;
@@ -49,9 +50,9 @@ internal sealed partial class GroupRequests(GroupMembership membership, IPartiti
     /// <summary>Makes the partitions forget a group that is no more. Best effort: a position that stays is never used again, because a group of the same name has another id.</summary>
     public async Task ForgetAsync(GroupImage deleted, CancellationToken cancellationToken)
     {
-        foreach (TopicPartition partition in await PartitionsOfAsync(deleted, cancellationToken))
+        foreach (GroupPartition read in (await PartitionsOfAsync(deleted, cancellationToken)).Where(static one => !one.Committed.IsNone))
         {
-            using OperationReply reply = await routes.OperateAsync(partition, GroupQuestion.Forget(deleted.Id), cancellationToken);
+            using OperationReply reply = await routes.OperateAsync(read.Partition, GroupQuestion.Forget(deleted.Id), cancellationToken);
         }
     }
 
@@ -84,29 +85,38 @@ internal sealed partial class GroupRequests(GroupMembership membership, IPartiti
     }
 
     /// <summary>
-    /// Every partition that the group reads. Of one without members nobody keeps a list, so the leaders are asked: its places are in the logs of the partitions.
+    /// The group's position in every partition of its topics. The metadata lists only the topics of current members. For a group without
+    /// members the leaders of all topics are asked, because the committed offsets are stored in the partitions.
     /// </summary>
-    private async ValueTask<IReadOnlyList<TopicPartition>> PartitionsOfAsync(GroupImage group, CancellationToken cancellationToken)
+    private async ValueTask<IReadOnlyList<GroupPartition>> PartitionsOfAsync(GroupImage group, CancellationToken cancellationToken)
     {
-        if (group.Members.Count > 0)
+        MetadataImage image = metadata.Image;
+        bool hasMembers = group.Members.Count > 0;
+        IEnumerable<TopicPartition> asked = hasMembers
+            ? group.Topics.SelectMany(topic => image.TryGetTopic(topic.Id, out TopicImage? found) ? Partitions(found) : [])
+            : image.Topics.SelectMany(Partitions);
+        List<GroupPartition> all = [];
+        foreach (TopicPartition[] some in asked.Chunk(hasMembers ? int.MaxValue : AskedAtOnce))
         {
-            return [.. group.Topics.SelectMany(topic => metadata.Image.TryGetTopic(topic.Id, out TopicImage? image) ? Partitions(image) : [])];
-        }
-
-        List<TopicPartition> read = [];
-        foreach (TopicPartition[] some in metadata.Image.Topics.SelectMany(Partitions).Chunk(AskedAtOnce))
-        {
-            PositionReply?[] stands = new PositionReply?[some.Length];
+            GroupPartition[] stands = new GroupPartition[some.Length];
             await TaskWaiting.AllAsync(some.Select(async (partition, i) =>
             {
-                using OperationReply reply = await routes.OperateAsync(partition, GroupQuestion.Describe(group.Id), cancellationToken);
-                stands[i] = reply.Error.Code == ErrorCode.None ? PositionReply.Read(reply.Body.Span) : null;
+                string topic = NameOf(partition.Topic);
+                stands[i] = (await StandAsync(group, topic, partition, cancellationToken)).TryGet(out GroupPartition? known, out Error why)
+                    ? known
+                    : new GroupPartition(topic, partition, MemberOf(group, partition), Offset.None, Offset.None, 0, 0, 0, why);
             }));
-            read.AddRange(some.Where((_, i) => stands[i] is { Committed.IsNone: false }));
+            all.AddRange(stands);
         }
 
-        return read;
+        return hasMembers ? all : [.. all.GroupBy(static one => one.Topic).Where(topic => MayRead(group, topic)).SelectMany(static one => one)];
     }
+
+    /// <summary>A topic that is entirely unavailable may hold offsets of the group, so it is reported with its errors.</summary>
+    private static bool MayRead(GroupImage group, IGrouping<string, GroupPartition> topic) =>
+        topic.Any(static one => !one.Committed.IsNone)
+        || (TenantName.Of(topic.Key) == TenantName.Of(group.Name)
+            && topic.All(static one => one.Error.Code is not (ErrorCode.None or ErrorCode.UnknownTopic or ErrorCode.UnknownPartition)));
 
     private static IEnumerable<TopicPartition> Partitions(TopicImage topic) => topic.Partitions.Select(partition => new TopicPartition(topic.Id, partition.Index));
 }

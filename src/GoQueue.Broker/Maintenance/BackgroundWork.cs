@@ -1,3 +1,4 @@
+using GoQueue.Core.Scheduling;
 using Microsoft.Extensions.Logging;
 
 namespace GoQueue.Broker.Maintenance;
@@ -6,6 +7,45 @@ namespace GoQueue.Broker.Maintenance;
 internal sealed class BackgroundWork(TimeProvider time, ILogger logger, CancellationToken stopping)
 {
     private static readonly TimeSpan BetweenFailures = TimeSpan.FromSeconds(1);
+
+    /// <summary>Cancelled work gets this long to return, even when the shutdown has no time left.</summary>
+    private static readonly TimeSpan ShortestWait = TimeSpan.FromMilliseconds(100);
+
+    private readonly List<(string Name, Task Task)> started = [];
+
+    /// <summary>Starts work that <see cref="EndAsync"/> waits for.</summary>
+    public void Start(string name, Func<CancellationToken, Task> work) => Add(name, RunAsync(name, work));
+
+    /// <summary>Adds a running task that <see cref="EndAsync"/> waits for.</summary>
+    public void Add(string name, Task task) => started.Add((name, task));
+
+    /// <summary>Waits for the cancelled work until the shutdown has no time left. Returns false if some work was abandoned.</summary>
+    public async Task<bool> EndAsync(CancellationToken hurry)
+    {
+        (string Name, Task Task)[] ending = [.. started];
+        started.Clear();
+        Task all = TaskWaiting.AllAsync(ending.Select(static one => one.Task));
+        try
+        {
+            await all.UnlessCancelledAsync(hurry);
+            return true;
+        }
+        catch (OperationCanceledException) when (hurry.IsCancellationRequested)
+        {
+            // one last, short wait follows
+        }
+
+        try
+        {
+            await all.WithinAsync(ShortestWait, time, CancellationToken.None);
+            return true;
+        }
+        catch (TimeoutException)
+        {
+            Log.WorkAbandoned(logger, string.Join(", ", ending.Where(static one => !one.Task.IsCompleted).Select(static one => one.Name)));
+            return false;
+        }
+    }
 
     /// <summary>A failure that nobody foresaw is logged and the work begun again: expired leases, say, would wait for the next start of the node. Never fails.</summary>
     /// <param name="work">Returns when it is cancelled, and not before.</param>
@@ -25,7 +65,8 @@ internal sealed class BackgroundWork(TimeProvider time, ILogger logger, Cancella
             catch (Exception failure)
             {
                 Log.WorkFailed(logger, failure, name);
-                await Task.Delay(BetweenFailures, time);
+                TaskCompletionSource backoff = new();
+                await backoff.CompletedAsync(BetweenFailures, time, stopping);
             }
         }
     }

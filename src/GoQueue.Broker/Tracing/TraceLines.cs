@@ -69,6 +69,43 @@ internal sealed class TraceLines(string node, Func<string, int, TraceLogId?> log
         }
     }
 
+    /// <summary>Adds an event whose messages were read beforehand.</summary>
+    public void AddKnown(TraceNote note, TopicImage topic, string? group, Dictionary<(TopicPartition, Offset), KeptFacts> messages)
+    {
+        topicName = topic.Name;
+        TraceSampling sampling = topic.Settings.Tracing;
+        bool isEverything = note.IsForced || sampling.Millionths == TraceSampling.All;
+        if (isEverything)
+        {
+            Begin(note, topic, group, note.First, note.Count);
+            json.WriteStartArray("messages"u8);
+        }
+
+        for (Offset offset = note.First; offset < note.First + note.Count; offset = offset.Next)
+        {
+            KeptFacts? message = messages.GetValueOrDefault((note.Partition, offset));
+            if (message is not null && isEverything)
+            {
+                AddMessage(note, offset, message.Facts);
+            }
+            else if (message is not null && IsChosen(sampling, offset, message.Context))
+            {
+                AddOne(note, topic, group, offset, message.Facts);
+            }
+            else if (!isEverything && sampling.Picks(offset))
+            {
+                Begin(note, topic, group, offset, 1);
+                End(1);
+            }
+        }
+
+        if (isEverything)
+        {
+            json.WriteEndArray();
+            End(note.Count);
+        }
+    }
+
     public void Dispose() => json.Dispose();
 
     private void AddPicked(TraceNote note, TopicImage topic, string? group, TraceSampling sampling, IReadOnlyList<ReadOnlyMemory<byte>> batches)
@@ -77,12 +114,12 @@ internal sealed class TraceLines(string node, Func<string, int, TraceLogId?> log
         {
             foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(run.Span))
             {
-                using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out Error? refused);
-                if (refused is not null || reader.Header.IsControl)
+                if (!HasMessagesOf(note, new RecordBatchHeader(batch)))
                 {
                     continue;
                 }
 
+                using RecordBatchReader reader = RecordBatchReader.OpenStored(batch);
                 foreach (Record record in reader)
                 {
                     if (record.Offset < note.First || record.Offset >= note.First + note.Count || !(sampling.IsFlagged || sampling.Picks(record.Offset)))
@@ -112,12 +149,12 @@ internal sealed class TraceLines(string node, Func<string, int, TraceLogId?> log
         {
             foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(run.Span))
             {
-                using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out Error? refused);
-                if (refused is not null || reader.Header.IsControl)
+                if (!HasMessagesOf(note, new RecordBatchHeader(batch)))
                 {
                     continue;
                 }
 
+                using RecordBatchReader reader = RecordBatchReader.OpenStored(batch);
                 foreach (Record record in reader)
                 {
                     if (record.Offset >= note.First && record.Offset < note.First + note.Count)
@@ -130,6 +167,9 @@ internal sealed class TraceLines(string node, Func<string, int, TraceLogId?> log
 
         json.WriteEndArray();
     }
+
+    private static bool HasMessagesOf(TraceNote note, RecordBatchHeader header) =>
+        !header.IsControl && header.BaseOffset < note.First + note.Count && header.NextOffset > note.First;
 
     private static bool IsChosen(TraceSampling sampling, Offset offset, TraceContext? context) => sampling.Picks(offset) || (sampling.IsFlagged && context is { IsSampled: true });
 

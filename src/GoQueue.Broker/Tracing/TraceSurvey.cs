@@ -134,8 +134,40 @@ internal sealed class TraceSurvey(TraceNodes nodes, CancellationToken cancellati
         return new MessageTrace(parent?[3..35] ?? places[0].Id, places[0].Name, StatusOf(events), events) { TraceParent = parent, Key = places.Select(static one => one.Key).FirstOrDefault(static one => one is not null) };
     }
 
-    private static MessageStatus StatusOf(IEnumerable<TraceEvent> events)
+    /// <summary>
+    /// A message stays dead-lettered until it is redriven, discarded, or delivered to the same group after an offset reset.
+    /// Acknowledgements by other groups, including consumers of the dead-letter topic, do not change that.
+    /// </summary>
+    private static bool IsDeadLettered(TraceEvent[] events)
     {
+        HashSet<string?> groups = [];
+        foreach (TraceEvent one in events)
+        {
+            bool isInDeadLetterTopic = DeadLetterTopic.IsOne(one.Place.Topic);
+            if (one.Step == TraceStep.DeadLettered)
+            {
+                groups.Add(one.Group);
+            }
+            else if (isInDeadLetterTopic && one.Step is TraceStep.Redriven or TraceStep.Discarded && one.Group == one.Place.Topic)
+            {
+                groups.Clear();
+            }
+            else if (!isInDeadLetterTopic && one.Step == TraceStep.Leased)
+            {
+                groups.Remove(one.Group);
+            }
+        }
+
+        return groups.Count > 0;
+    }
+
+    private static MessageStatus StatusOf(TraceEvent[] events)
+    {
+        if (IsDeadLettered(events))
+        {
+            return MessageStatus.DeadLettered;
+        }
+
         MessageStatus status = MessageStatus.Waiting;
         foreach (TraceEvent one in events)
         {

@@ -22,9 +22,14 @@ internal sealed class TraceWriter : IDisposable
     /// <summary>Bytes of lines in one write.</summary>
     private const int WriteBytes = 1 << 20;
 
-    /// <summary>Bytes of one read of messages, and reads for one step: what is beyond them is recorded without key and trace.</summary>
-    private const int ReadBytes = 1 << 20;
-    private const int MaxReads = 64;
+    /// <summary>Events of up to this many messages share their log reads. Otherwise every nack would decode a whole batch.</summary>
+    private const int MaxSharedCount = 64;
+
+    /// <summary>Messages whose events are taken from the backlog and read together.</summary>
+    private const int SliceMessages = 1 << 16;
+
+    /// <summary>How long a shutdown keeps writing the backlog. The rest is dropped and counted.</summary>
+    private static readonly TimeSpan StopGrace = TimeSpan.FromSeconds(1);
 
     private const int MaxAnswerBytes = 4 << 20;
 
@@ -32,19 +37,21 @@ internal sealed class TraceWriter : IDisposable
     private readonly TraceNotes notes;
     private readonly TraceStore store;
     private readonly TraceLines lines;
-    private readonly PartitionTable partitions;
+    private readonly TracedMessageReader messages;
     private readonly IMetadataLog metadata;
     private readonly BrokerEnvironment environment;
     private readonly ITurnScheduler disk;
     private readonly SemaphoreSlim turn = new(1, 1); // the loop, or a question that wants what has just happened
+    private volatile Func<bool>? isStopOver;
     private long recorded;
+    private long droppedAtStop;
     private bool hasFailed;
 
     public TraceWriter(NodeId self, TraceOptions options, TraceNotes notes, ILogDirectory directory, PartitionTable partitions, IMetadataLog metadata, BrokerEnvironment environment)
     {
         this.options = options;
         this.notes = notes;
-        this.partitions = partitions;
+        messages = new TracedMessageReader(partitions, IsOutOfTime);
         this.metadata = metadata;
         this.environment = environment;
         disk = environment.Openers ?? environment.Readers;
@@ -55,7 +62,15 @@ internal sealed class TraceWriter : IDisposable
         environment.Metrics.ObserveCount("goqueue.tracing.dropped.steps", "Steps that were not recorded, because too many waited or the disk refused them.", () => notes.Dropped);
     }
 
-    /// <summary>Ends when it is cancelled, and what waited then is written.</summary>
+    /// <summary>Limits the time for the remaining backlog. Call before <see cref="RunAsync"/> is cancelled.</summary>
+    /// <param name="hurry">Cancelled when the shutdown has no time left.</param>
+    public void BeginStop(CancellationToken hurry)
+    {
+        long began = environment.Time.GetTimestamp();
+        isStopOver = () => hurry.IsCancellationRequested || environment.Time.GetElapsedTime(began) > StopGrace;
+    }
+
+    /// <summary>Runs until it is cancelled, then writes as much of the backlog as <see cref="BeginStop"/> allows.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         try
@@ -72,6 +87,11 @@ internal sealed class TraceWriter : IDisposable
         }
 
         await WriteWaitingAsync();
+        if (droppedAtStop > 0)
+        {
+            Log.TracesDroppedAtStop(environment.Logger, droppedAtStop);
+        }
+
         await disk.RunAsync(() =>
         {
             store.Close();
@@ -97,13 +117,10 @@ internal sealed class TraceWriter : IDisposable
         await turn.WaitAsync();
         try
         {
-            for (int left = notes.Reader.Count; left > 0 && notes.Reader.TryRead(out TraceNote? note); left--) // not what comes meanwhile: a question would wait for ever
+            // Events that arrive meanwhile are left for the next pass; otherwise a query could wait forever.
+            for (int left = notes.Reader.Count; TakeSlice(left) is { Count: > 0 } slice; left -= slice.Count)
             {
-                await AddAsync(note);
-                if (lines.Written.Length >= WriteBytes)
-                {
-                    await WriteAsync();
-                }
+                await AddAsync(slice);
             }
 
             await WriteAsync();
@@ -114,29 +131,79 @@ internal sealed class TraceWriter : IDisposable
         }
     }
 
-    private async ValueTask AddAsync(TraceNote note)
+    private bool IsOutOfTime() => isStopOver?.Invoke() == true;
+
+    private List<TraceNote> TakeSlice(int maxNotes)
+    {
+        List<TraceNote> slice = [];
+        for (long count = 0; slice.Count < maxNotes && count < SliceMessages && notes.Reader.TryRead(out TraceNote? note);)
+        {
+            slice.Add(note);
+            count += Math.Min(note.Count, MaxSharedCount);
+        }
+
+        return slice;
+    }
+
+    private async ValueTask AddAsync(List<TraceNote> slice)
     {
         MetadataImage image = metadata.Image;
-        if (!image.TryGetTopic(note.Partition.Topic, out TopicImage? topic))
+        List<(TraceNote Note, TopicImage Topic)> events = [];
+        foreach (TraceNote note in slice)
         {
-            return; // deleted
+            if (image.TryGetTopic(note.Partition.Topic, out TopicImage? topic)) // otherwise it was deleted
+            {
+                events.Add((Classified(note, topic, GroupOf(note, image)), topic));
+            }
         }
 
-        string? group = note.Group is not { } id ? null : image.TryGetGroup(id, out GroupImage? found) ? found.Name : id.ToString();
-        if (note.Step == TraceStep.Acked && group == topic.Name && DeadLetterTopic.IsOne(topic.Name))
+        Dictionary<(TopicPartition, Offset), KeptFacts> facts = await messages.ReadFactsAsync(
+            events.Where(one => NeedsMessages(one.Note, one.Topic) && SharesReads(one.Note)).Select(static one => one.Note));
+        foreach ((TraceNote note, TopicImage topic) in events)
         {
-            // The group of a dead-letter topic's own name is that of who sends its letters again, each in a transaction that also stores it, or discards them.
-            note = note with { Step = note.IsInTransaction ? TraceStep.Redriven : TraceStep.Discarded };
-        }
+            if (IsOutOfTime())
+            {
+                notes.Drop(note.Count);
+                droppedAtStop += note.Count;
+            }
+            else if (!NeedsMessages(note, topic))
+            {
+                lines.Add(note, topic, GroupOf(note, image), []);
+            }
+            else if (SharesReads(note))
+            {
+                lines.AddKnown(note, topic, GroupOf(note, image), facts);
+            }
+            else
+            {
+                await AddFromLogAsync(note, topic, GroupOf(note, image));
+            }
 
-        bool isTold = options.Exporters.Count > 0 && note.Step == TraceStep.Leased; // this leader may not have stored the message
-        if (!isTold && !TraceLines.NeedsMessages(note, topic.Settings.Tracing))
-        {
-            lines.Add(note, topic, group, []);
-            return;
+            if (lines.Written.Length >= WriteBytes)
+            {
+                await WriteAsync();
+            }
         }
+    }
 
-        List<FetchResult> reads = await ReadAsync(note);
+    private static string? GroupOf(TraceNote note, MetadataImage image) =>
+        note.Group is not { } id ? null : image.TryGetGroup(id, out GroupImage? found) ? found.Name : id.ToString();
+
+    /// <summary>The group named after a dead-letter topic acknowledges a message to redrive it (in a transaction) or to discard it.</summary>
+    private static TraceNote Classified(TraceNote note, TopicImage topic, string? group) =>
+        note.Step == TraceStep.Acked && group == topic.Name && DeadLetterTopic.IsOne(topic.Name)
+            ? note with { Step = note.IsInTransaction ? TraceStep.Redriven : TraceStep.Discarded }
+            : note;
+
+    /// <summary>Exporters need the trace context with every lease, because another leader may have stored the message.</summary>
+    private bool NeedsMessages(TraceNote note, TopicImage topic) =>
+        (options.Exporters.Count > 0 && note.Step == TraceStep.Leased) || TraceLines.NeedsMessages(note, topic.Settings.Tracing);
+
+    private static bool SharesReads(TraceNote note) => note.Count <= MaxSharedCount && note.Bytes == 0;
+
+    private async ValueTask AddFromLogAsync(TraceNote note, TopicImage topic, string? group)
+    {
+        List<FetchResult> reads = await messages.ReadBatchesAsync(note);
         try
         {
             lines.Add(note, topic, group, [.. reads.SelectMany(static read => read.Slices).Select(static slice => slice.Memory)]);
@@ -145,27 +212,6 @@ internal sealed class TraceWriter : IDisposable
         {
             reads.ForEach(static read => read.Dispose());
         }
-    }
-
-    private async ValueTask<List<FetchResult>> ReadAsync(TraceNote note)
-    {
-        List<FetchResult> reads = [];
-        Offset next = note.First;
-        Offset end = note.First + note.Count;
-        while (next < end && reads.Count < MaxReads && partitions.TryGet(note.Partition, out PartitionLoop? partition, out _))
-        {
-            FetchResult read = await partition.FetchAsync(new FetchRequest(note.Partition, next, note.Bytes > 0 ? note.Bytes : ReadBytes, TimeSpan.Zero) { MayReadUncommitted = true }, CancellationToken.None);
-            if (!read.IsOk || read.Slices.Count == 0)
-            {
-                read.Dispose();
-                break; // led elsewhere now, or removed: its place says enough
-            }
-
-            reads.Add(read);
-            next = read.NextOffset;
-        }
-
-        return reads;
     }
 
     private async ValueTask WriteAsync()

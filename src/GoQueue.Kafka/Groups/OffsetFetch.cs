@@ -81,11 +81,13 @@ internal sealed partial class OffsetFetchRequest
             return refused.Code == ErrorCode.UnknownGroup ? KafkaError.None : refused.Code.ToGroupError();
         }
 
-        foreach (GroupPartition one in described.Partitions.Where(static one => !one.Committed.IsNone))
+        foreach (GroupPartition one in described.Partitions)
         {
-            if (names.ShowsTopic(one.Partition.Topic, out string topic))
+            // Kafka tools compute lag from committed offsets. The broker, not the client, decides where a shared group starts.
+            Offset next = one.Committed.IsNone && described.Type == Metadata.Groups.GroupType.Shared ? one.Start : one.Done;
+            if (!next.IsNone && names.ShowsTopic(one.Partition.Topic, out string topic))
             {
-                stands.Add(new Stand(topic, one.Partition.Partition.Value, one.Error.Code.ToGroupError(), one.Partition, one.Done) { IsUndecided = one.IsUndecided });
+                stands.Add(new Stand(topic, one.Partition.Partition.Value, one.Error.Code.ToGroupError(), one.Partition, next) { IsUndecided = one.IsUndecided });
             }
         }
 

@@ -78,16 +78,22 @@ internal static class BrokerComposition
             metrics.Observe("goqueue.storage.open.files", null, "Files of the data directory that are open; those that nobody uses are closed.", () => claim.Files.Count);
             metrics.Observe("goqueue.storage.disk.free.bytes", "By", "Free on the disk of the data directory.", () => claim.Directory.AvailableBytes);
             metrics.Observe("goqueue.storage.disk.size.bytes", "By", "Size of that disk.", () => new DriveInfo(options.DataDirectory).TotalSize);
-            TraceOutputs outputs = Owned(new TraceOutputs(options.Tracing, options.NodeId, metrics), closing);
+            NodeState state = services.GetRequiredService<NodeState>();
+            ILogger log = logging.CreateLogger("GoQueue.Server");
+            TraceOutputs outputs = new(options.Tracing, options.NodeId, metrics);
+            closing.Push(() => new ValueTask(UntilLateAsync("the trace exporters", outputs.CloseAsync(), state, log)));
             options.Broker.Tracing = options.Broker.Tracing with { Exporters = outputs.All }; // the same object: settings change in it while the node runs
             BrokerNode node = await BrokerNode.OpenAsync(options.Broker, environment, claim.Directory, cluster.Metadata);
             closing.Push(node.DisposeAsync);
             ElectionAudit elections = new(services.GetRequiredService<AuditLog>(), options.NodeId, cluster.Metadata);
             ClusterMember member = Join(node, cluster, environment with { Time = time, UncleanElections = elections.Note }, claim, options, services);
-            closing.Push(() => CloseAsync(node, member, services.GetRequiredService<NodeState>().Late));
-            ClusterComposition.StartLoop(stopping => node.Quotas.RunAsync(services.GetRequiredService<OpenConnections>().CountHolders, stopping), closing);
+            closing.Push(() => CloseAsync(node, member, state));
+            OpenConnections connections = services.GetRequiredService<OpenConnections>();
+            ClusterComposition.StartLoop(
+                stopping => UntilLateAsync("the quota exchange", node.Quotas.RunAsync(connections.CountHolders, stopping), state, log), closing);
             RedriveRecord record = services.GetRequiredService<RedriveRecord>();
-            ClusterComposition.StartLoop(stopping => node.RedriveAsync(record.Ended, stopping), closing);
+            ClusterComposition.StartLoop(
+                stopping => UntilLateAsync("running redrives", node.RedriveAsync(record.Ended, stopping), state, log), closing);
             await ServingAsync(member, node, cluster.Metadata, time, cancellationToken);
             return new RunningBroker(node.Topics, node.Partitions, node.Producers, () => CloseAsync(closing))
             {
@@ -169,17 +175,30 @@ internal static class BrokerComposition
         metadata.Image.Brokers.Any(broker => broker.Node != self && broker.MayLead) ? member.HandOverAsync() : Task.CompletedTask;
 
     /// <summary>The partitions first: what they flushed is what the member vouches for.</summary>
-    private static async ValueTask CloseAsync(BrokerNode node, ClusterMember member, CancellationToken hurry)
+    private static async ValueTask CloseAsync(BrokerNode node, ClusterMember member, NodeState state)
     {
         bool isFlushed = false;
         try
         {
-            await node.CloseAsync(hurry);
+            await (state.ClosingLogs = node.CloseAsync(state.Late));
             isFlushed = node.IsClosedCleanly; // a partition whose disk failed is not vouched for
         }
         finally
         {
             await member.CloseAsync(isFlushed);
+        }
+    }
+
+    /// <summary>Waits for work that a shutdown may abandon when it runs out of time.</summary>
+    private static async Task UntilLateAsync(string name, Task work, NodeState state, ILogger log)
+    {
+        try
+        {
+            await work.WaitAsync(state.Late);
+        }
+        catch (OperationCanceledException) when (state.Late.IsCancellationRequested)
+        {
+            Observability.Log.StopStepAbandoned(log, name);
         }
     }
 

@@ -21,6 +21,13 @@ internal sealed class NodeState : IDisposable
     /// <summary>Cancelled when a stop has used up nearly all of its time: what can be left to the next start is.</summary>
     public CancellationToken Late => late.Token;
 
+    /// <summary>Completes when the partition logs are flushed and closed. Null until the shutdown reaches that step.</summary>
+    public Task? ClosingLogs
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <param name="lateAfter">When <see cref="Late"/> is cancelled.</param>
     public void BeganHandingOver(TimeSpan lateAfter)
     {

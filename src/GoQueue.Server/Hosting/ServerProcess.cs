@@ -101,6 +101,7 @@ internal static class ServerProcess
     private static async Task<int> ServeAsync(ServerOptions options, Func<RunningBroker, RunningBroker>? wrap, ILoggerFactory logging, ILogger log)
     {
         using StopSignals signals = new(log);
+        using StopDeadline deadline = new(options.ShutdownTimeout, log, Environment.Exit, signals.Stopping);
 
         // Claimed before any listener opens: a second start on the same directory must say that, and not that a port is taken.
         using DataDirectoryClaim claim = DataDirectoryClaim.Take(options, TimeProvider.System);
@@ -112,6 +113,7 @@ internal static class ServerProcess
         }
 
         await using ServerHost host = ServerHost.Build(options, openBroker, logging);
+        deadline.Watch(host.Services.GetRequiredService<NodeState>());
         try
         {
             await host.StartAsync(signals.Stopping);

@@ -26,6 +26,12 @@ internal static partial class Log
     [LoggerMessage(1006, LogLevel.Warning, "Requests were still under way after {Seconds} s and were cut")]
     public static partial void DrainTimedOut(ILogger log, double seconds);
 
+    [LoggerMessage(1030, LogLevel.Error, "The shutdown did not finish within shutdown-timeout ({Seconds} s); exiting now")]
+    public static partial void StopTimedOut(ILogger log, double seconds);
+
+    [LoggerMessage(1031, LogLevel.Warning, "The shutdown continues without waiting for {Work}")]
+    public static partial void StopStepAbandoned(ILogger log, string work);
+
     [LoggerMessage(1007, LogLevel.Warning, "{Line} The web server lost the end of a connection whose caller reset many requests (dotnet/aspnetcore issue 51307); it is closed and its memory is free")]
     public static partial void ConnectionLost(ILogger log, string line);
 

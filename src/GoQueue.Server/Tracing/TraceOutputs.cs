@@ -6,7 +6,7 @@ using OpenTelemetry.Exporter;
 namespace GoQueue.Server.Tracing;
 
 /// <summary>The places beside the node's own files to which recorded steps go.</summary>
-internal sealed class TraceOutputs : IDisposable
+internal sealed class TraceOutputs
 {
     /// <summary>Where collectors take spans over HTTP, unless the address has a path.</summary>
     private const string HttpPath = "/v1/traces";
@@ -32,11 +32,6 @@ internal sealed class TraceOutputs : IDisposable
 
     public IReadOnlyList<TraceOutput> All { get; }
 
-    public void Dispose()
-    {
-        foreach (TraceOutput output in All)
-        {
-            output.Dispose();
-        }
-    }
+    /// <summary>Sends what is left. That can take seconds when a collector does not respond.</summary>
+    public Task CloseAsync() => Task.WhenAll(All.Select(static output => Task.Run(output.Dispose)));
 }

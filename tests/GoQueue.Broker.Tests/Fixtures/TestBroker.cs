@@ -75,6 +75,11 @@ internal sealed class TestBroker : IAsyncDisposable
 
     public IMetadataLog Metadata => metadata;
 
+    public BrokerMetrics Metrics => metrics;
+
+    /// <summary>Whether a meter belongs to this broker and not to another test.</summary>
+    public bool Owns(Meter meter) => meter.Scope == meters;
+
     public ITopicRequests Topics => node.Topics;
 
     public IDeletedTopicRequests DeletedTopics => node.DeletedTopics;
@@ -207,6 +212,7 @@ internal sealed class TestBroker : IAsyncDisposable
 
         public Meter Create(MeterOptions options)
         {
+            options.Scope = this;
             Meter meter = new(options);
             meters.Add(meter);
             return meter;

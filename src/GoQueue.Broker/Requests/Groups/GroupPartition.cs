@@ -18,6 +18,9 @@ public sealed record GroupPartition(string Topic, TopicPartition Partition, stri
     /// <summary>Why messages that the group gave up are not among the dead letters yet; null when none waits for that. They stay in the partition and are tried again.</summary>
     public string? DeadLetterError { get; init; }
 
+    /// <summary>Where the group starts if it has no committed offset. None when the leader did not respond.</summary>
+    public Offset Start { get; init; } = Offset.None;
+
     /// <summary>An open transaction may move the position.</summary>
     public bool IsUndecided { get; init; }
 }
