@@ -4,6 +4,7 @@ using GoQueue.Cli.Hosting;
 using GoQueue.Cli.Messages;
 using GoQueue.Cli.Output;
 using GoQueue.Cli.Schemas;
+using GoQueue.Cli.Transactions;
 using GoQueue.Client;
 
 namespace GoQueue.Cli.Consume;
@@ -80,6 +81,9 @@ internal sealed class ConsumeCommand
 
         // A consumer waits for a server that may yet come; whoever types wants to be told now.
         await client.Admin.DescribeTopicAsync(session.Get(topic), session.Cancel);
+        Task<string?> warning = consumerOptions is { StopAtEnd: true, Isolation: Isolation.Committed }
+            ? OpenTransactions.FindWarningAsync(client, consumerOptions.Topic, consumerOptions.Partitions, session.Cancel)
+            : Task.FromResult<string?>(null);
         await using GoQueueConsumer consumer = client.CreateConsumer(consumerOptions);
         bool quiet = false;
         try
@@ -94,6 +98,11 @@ internal sealed class ConsumeCommand
         }
 
         session.Streams.Output.Flush();
+        if (!quiet && printer.Count != session.Get(options.Max))
+        {
+            await OpenTransactions.WarnAsync(session, warning);
+        }
+
         session.Notices.Detail($"{printer.Count} messages");
         return quiet && session.Get(options.Follow) ? Shortage(session, options, printer.Count) : ExitCode.Ok;
     }

@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using GoQueue.Cli.Failures;
 using GoQueue.Cli.Hosting;
 using GoQueue.Cli.Output;
+using GoQueue.Cli.Transactions;
 using GoQueue.Cli.Values;
 using GoQueue.Client;
 using GoQueue.Core;
@@ -38,6 +39,7 @@ internal static class DeadLetterCommands
             foreach (TopicDescription topic in (await client.Admin.ListTopicsAsync(session.Cancel)).Where(topic => GoQueueDeadLetters.IsDeadLetterTopic(topic.Name)))
             {
                 IReadOnlyList<ConsumerGroupPosition> positions = await client.DeadLetters.CountAsync(topic.Name, session.Cancel);
+                await WarnOfOpenTransactionsAsync(session, client, topic.Name);
                 long count = positions.Sum(position => position.Lag);
                 TimeSpan oldest = positions.Max(position => position.LagAge);
                 table.Add(topic.Name, count.ToString(CultureInfo.InvariantCulture), oldest > TimeSpan.Zero ? DurationText.Format(TimeSpan.FromSeconds(Math.Floor(oldest.TotalSeconds))) : "-");
@@ -98,6 +100,7 @@ internal static class DeadLetterCommands
     {
         try
         {
+            await WarnOfOpenTransactionsAsync(session, client, topic);
             return await work();
         }
         catch (GoQueueException unknown) when (unknown.Code == ErrorCode.UnknownTopic)
@@ -112,6 +115,9 @@ internal static class DeadLetterCommands
             return ExitCode.Ok;
         }
     }
+
+    private static Task WarnOfOpenTransactionsAsync(Session session, GoQueueClient client, string topic) =>
+        OpenTransactions.WarnAsync(session, OpenTransactions.FindWarningAsync(client, GoQueueDeadLetters.TopicOf(topic), null, session.Cancel));
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 

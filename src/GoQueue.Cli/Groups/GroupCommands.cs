@@ -12,6 +12,8 @@ namespace GoQueue.Cli.Groups;
 /// <summary><c>goqueue group</c>.</summary>
 internal static class GroupCommands
 {
+    private const int DescribedAtOnce = 8;
+
     public static void AddTo(CommandTree tree)
     {
         Command group = tree.AddGroup(
@@ -35,11 +37,27 @@ internal static class GroupCommands
         Option<string?> search = OptionOf.Text("--search", "Only those with this text in their name.", "TEXT");
         tree.Add(
             group,
-            new Command("list", "List the groups.") { search },
-            CommandText.None,
+            new Command("list", "List the groups with their consumer lag.") { search },
+            new CommandText(
+                "LAG counts the unacknowledged messages in all partitions of the group's topics. "
+                + "A + after the number means that some partitions are unavailable, so the lag may be higher."),
             session => session.WithClientAsync(async client =>
             {
-                session.Results.Write(GroupResult.OfMany(await client.Groups.ListAsync(session.Get(search) ?? string.Empty, session.Cancel)));
+                IReadOnlyList<ConsumerGroup> groups = await client.Groups.ListAsync(session.Get(search) ?? string.Empty, session.Cancel);
+                IReadOnlyList<ConsumerGroupPosition>?[] positions = new IReadOnlyList<ConsumerGroupPosition>?[groups.Count];
+                ParallelOptions parallel = new() { MaxDegreeOfParallelism = DescribedAtOnce, CancellationToken = session.Cancel };
+                await Parallel.ForAsync(0, groups.Count, parallel, async (i, cancel) =>
+                {
+                    try
+                    {
+                        positions[i] = (await client.Groups.DescribeAsync(groups[i].Name, cancel)).Positions;
+                    }
+                    catch (GoQueueException)
+                    {
+                        // The group was deleted meanwhile or its lag is unavailable; it is listed without lag.
+                    }
+                });
+                session.Results.Write(GroupResult.OfMany(groups.Zip(positions)));
                 return ExitCode.Ok;
             }));
     }

@@ -9,14 +9,23 @@ namespace GoQueue.Cli.Groups;
 /// <summary>Groups as documents and tables. The documents have the names of the REST interface.</summary>
 internal static class GroupResult
 {
-    public static CommandResult OfMany(IReadOnlyList<ConsumerGroup> groups)
+    /// <param name="groups">Each with its positions, which are null if the group could not be described.</param>
+    public static CommandResult OfMany(IEnumerable<(ConsumerGroup Group, IReadOnlyList<ConsumerGroupPosition>? Positions)> groups)
     {
-        ResultTable table = new ResultTable("GROUP", "TYPE", "STATE", "MEMBERS").AlignRight("MEMBERS");
+        ResultTable table = new ResultTable("GROUP", "TYPE", "STATE", "MEMBERS", "LAG").AlignRight("MEMBERS", "LAG");
         JsonArray list = [];
-        foreach (ConsumerGroup group in groups)
+        foreach ((ConsumerGroup group, IReadOnlyList<ConsumerGroupPosition>? positions) in groups)
         {
-            table.Add(group.Name, Word(group.Type), Word(group.State), Text(group.Members));
-            list.Add((JsonNode)new JsonObject { ["group"] = group.Name, ["type"] = Word(group.Type), ["state"] = Word(group.State), ["memberCount"] = group.Members });
+            table.Add(group.Name, Word(group.Type), Word(group.State), Text(group.Members), positions is null ? "-" : LagText(positions));
+            list.Add((JsonNode)new JsonObject
+            {
+                ["group"] = group.Name,
+                ["type"] = Word(group.Type),
+                ["state"] = Word(group.State),
+                ["memberCount"] = group.Members,
+                ["lag"] = positions?.Sum(static position => position.Lag),
+                ["unavailablePartitions"] = positions?.Count(static position => position.Error is not null),
+            });
         }
 
         return new CommandResult(list, table);
@@ -32,7 +41,7 @@ internal static class GroupResult
             .Add("order", group.KeepsKeyOrder ? "key" : "none")
             .Add("coordinator", group.Coordinator ?? "none")
             .Add("last rebalance", group.LastRebalanceAt is { } at ? $"{InstantText.Format(at.ToUnixTimeMilliseconds())}: {group.LastRebalance}" : "never")
-            .Add("lag", Text(group.Positions.Sum(position => position.Lag)));
+            .Add("lag", LagText(group.Positions));
         foreach (ConsumerGroupPosition position in group.Positions.Where(static position => position.DeadLetterError is not null))
         {
             facts.Add("no dead letters", $"{position.Partition}: {position.DeadLetterError}");
@@ -109,6 +118,10 @@ internal static class GroupResult
             ["deadLetterError"] = position.DeadLetterError,
         }),
     };
+
+    /// <summary>A plus sign marks a lower bound: the leader of some partition did not respond.</summary>
+    private static string LagText(IReadOnlyList<ConsumerGroupPosition> positions) =>
+        Text(positions.Sum(static position => position.Lag)) + (positions.Any(static position => position.Error is not null) ? "+" : string.Empty);
 
     private static JsonArray Array<T>(IEnumerable<T> items, Func<T, JsonNode> toJson) => [.. items.Select(toJson)];
 

@@ -6,6 +6,7 @@ using GoQueue.Cli.Failures;
 using GoQueue.Cli.Hosting;
 using GoQueue.Cli.Output;
 using GoQueue.Cli.Topics;
+using GoQueue.Cli.Transactions;
 using GoQueue.Client;
 using GoQueue.Contracts.V1;
 using Google.Protobuf;
@@ -78,6 +79,8 @@ internal static class MessageCommands
 
     private static async Task<ExitCode> SearchAsync(Session session, GoQueueClient client, SearchMessagesRequest request, MessageFormat format, long max)
     {
+        int[]? partitions = request.HasPartition ? [request.Partition] : null;
+        Task<string?> warning = OpenTransactions.FindWarningAsync(client, request.Topic, partitions, session.Cancel);
         long found = 0;
         long searched = 0;
         SearchMessagesResponse page;
@@ -96,6 +99,11 @@ internal static class MessageCommands
             request.Cursor = page.Cursor;
         }
         while (found < max && page.Cursor.Length > 0 && (page.Searched > 0 || page.Messages.Count > 0));
+
+        if (page.Unread.Count == 0) // otherwise the check would wait for the unavailable partitions
+        {
+            await OpenTransactions.WarnAsync(session, warning);
+        }
 
         foreach (UnreadPartition unread in page.Unread)
         {

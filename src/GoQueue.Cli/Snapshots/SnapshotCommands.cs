@@ -10,6 +10,9 @@ namespace GoQueue.Cli.Snapshots;
 /// <summary><c>goqueue snapshot</c>: copies of topics in a folder, and topics made of them.</summary>
 internal static class SnapshotCommands
 {
+    /// <summary>The default transaction timeout, after which the broker aborts the transaction of a crashed producer.</summary>
+    private static readonly TimeSpan DefaultTransactionWait = TimeSpan.FromMinutes(1);
+
     public static void AddTo(CommandTree tree)
     {
         Command group = tree.AddGroup(null, new Command("snapshot", "Back up topics into a folder, and restore them."), new CommandText(
@@ -24,11 +27,14 @@ internal static class SnapshotCommands
         Argument<string> folder = new("folder") { Description = "A new or empty folder." };
         Option<string[]> topics = OptionOf.Texts("--topic", [], "Only this topic. Repeatable. Default: all.", "TOPIC");
         Option<bool> noDelayed = OptionOf.Flag("--no-delayed", "Leave out messages that wait for their time.");
+        Option<TimeSpan?> wait = OptionOf.Duration("--transaction-wait", "How long to wait for a topic's open transactions. Default 1m.");
         tree.Add(
             group,
-            new Command("create", "Copy topics into a folder while they are in use.") { folder, topics, noDelayed },
+            new Command("create", "Copy topics into a folder while they are in use.") { folder, topics, noDelayed, wait },
             new CommandText(
-                "Every partition is copied up to its end at that moment, partitions one after the other: a transaction that ends meanwhile may be in one of them and not in another.",
+                "The snapshot contains every message that was committed before the command started. An open transaction hides the "
+                + "messages after it, so the command waits for the transaction to end and fails if it does not. "
+                + "A transaction that commits while the command runs may be included in some partitions and not in others.",
                 ("goqueue snapshot create backup-monday", "everything"),
                 ("goqueue snapshot create orders-before-migration --topic orders --topic orders.dlq", "two topics")),
             session => session.WithClientAsync(async client =>
@@ -48,7 +54,8 @@ internal static class SnapshotCommands
 
                 found = wanted.Length == 0 ? [.. await client.Admin.ListTopicsAsync(session.Cancel)] : found;
                 Directory.CreateDirectory(path);
-                SnapshotManifest made = await new SnapshotWriter(client, path, session.Environment.Time, session.Cancel).WriteAsync(found, !session.Get(noDelayed), isWhole: wanted.Length == 0, session.Notices.Say);
+                SnapshotWriter writer = new(client, path, session.Get(wait) ?? DefaultTransactionWait, session.Environment.Time, session.Cancel);
+                SnapshotManifest made = await writer.WriteAsync(found, !session.Get(noDelayed), isWhole: wanted.Length == 0, session.Notices.Say);
                 session.Results.Write(ResultOf(made.Topics.Select(topic => (topic.Name, topic))));
                 return ExitCode.Ok;
             }));

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using GoQueue.Cli.Failures;
 using GoQueue.Cli.Messages;
+using GoQueue.Cli.Transactions;
 using GoQueue.Client;
 using GoQueue.Core.Records;
 
@@ -11,7 +12,7 @@ namespace GoQueue.Cli.Snapshots;
 /// Copies topics into a folder while they are in use. Positions of groups are read first, then what is delayed, then the messages: what moves from one to the next
 /// meanwhile is in the copy twice rather than not at all.
 /// </summary>
-internal sealed class SnapshotWriter(GoQueueClient client, string folder, TimeProvider time, CancellationToken cancel)
+internal sealed class SnapshotWriter(GoQueueClient client, string folder, TimeSpan transactionWait, TimeProvider time, CancellationToken cancel)
 {
     public async Task<SnapshotManifest> WriteAsync(IReadOnlyList<TopicDescription> topics, bool withDelayed, bool isWhole, Action<string> say)
     {
@@ -23,6 +24,7 @@ internal sealed class SnapshotWriter(GoQueueClient client, string folder, TimePr
             Directory.CreateDirectory(Path.Combine(folder, topic.Name));
             SnapshotTopic planned = new(topic.Name, topic.Configuration, []);
             long delayed = withDelayed ? await WriteDelayedAsync(planned, topic.Partitions.Count) : 0;
+            await WaitForTransactionsAsync(topic, topics, say);
             SnapshotTopic saved = planned with { Delayed = delayed, Schedules = await WriteSchedulesAsync(planned), Messages = await WriteMessagesAsync(planned, topic.Partitions.Count) };
             written.Add(saved);
             say($"{topic.Name}: {saved.Messages.Sum()} messages{(delayed > 0 ? $", {delayed} delayed" : string.Empty)}{(saved.Schedules > 0 ? $", {saved.Schedules} scheduled" : string.Empty)}");
@@ -34,6 +36,29 @@ internal sealed class SnapshotWriter(GoQueueClient client, string folder, TimePr
         return manifest;
     }
 
+    /// <summary>After a timeout the folder is emptied, so that the same command can be run again.</summary>
+    private async Task WaitForTransactionsAsync(TopicDescription topic, IReadOnlyList<TopicDescription> topics, Action<string> say)
+    {
+        try
+        {
+            await OpenTransactions.WaitAsync(client, topic, transactionWait, say, time, cancel);
+        }
+        catch (CommandFailure)
+        {
+            foreach (string written in topics.Select(one => Path.Combine(folder, one.Name)).Where(Directory.Exists))
+            {
+                Directory.Delete(written, recursive: true);
+                if (Path.GetDirectoryName(written) is { } tenant && Path.GetRelativePath(folder, tenant) != "."
+                    && !Directory.EnumerateFileSystemEntries(tenant).Any())
+                {
+                    Directory.Delete(tenant);
+                }
+            }
+
+            throw;
+        }
+    }
+
     private async Task<List<SnapshotGroup>> GroupsAsync(HashSet<string> topics)
     {
         List<SnapshotGroup> groups = [];
@@ -43,7 +68,8 @@ internal sealed class SnapshotWriter(GoQueueClient client, string folder, TimePr
             if (known.Positions.FirstOrDefault(position => position.Error is not null && topics.Contains(position.Partition.Topic)) is { } missing)
             {
                 throw CommandFailure.Refused(
-                    $"the place of group {group.Name} in {missing.Partition.Topic} {missing.Partition.Partition} is not known now: {missing.Error}", "repeat when its leader is back");
+                    $"the committed offset of group {group.Name} in {missing.Partition} is unavailable: {missing.Error}",
+                    "retry when the partition has a leader");
             }
 
             SnapshotPosition[] positions =
