@@ -26,9 +26,9 @@ internal sealed class DeadLetterLane(TopicPartition partition, DeadLetters lette
     private Error whyAborted; // the last one that was; of one mover at a time
 
     /// <summary>As <see cref="IDeadLetters.MoveAsync"/>.</summary>
-    public async Task<Error> MoveAsync(ILeaderPartition source, TopicImage topic, TopicImage target, GivenUp messages)
+    public async Task<Error> MoveAsync(ILeaderPartition source, TopicImage topic, GivenUp messages)
     {
-        Move mine = new(source, topic, target, messages, new(TaskCreationOptions.RunContinuationsAsynchronously));
+        Move mine = new(source, topic, messages, new(TaskCreationOptions.RunContinuationsAsynchronously));
         bool isFirst;
         lock (gate)
         {
@@ -70,12 +70,12 @@ internal sealed class DeadLetterLane(TopicPartition partition, DeadLetters lette
     {
         while (Take() is { Count: > 0 } moves)
         {
-            Error failed = await TryAsync(moves);
-            if (failed.Code != ErrorCode.None && moves.Count > 1 && !ErrorCodes.IsRetriable(failed.Code))
+            (Error failed, bool hasTarget) = await TryAsync(moves);
+            if (failed.Code != ErrorCode.None && hasTarget && moves.Count > 1 && !ErrorCodes.IsRetriable(failed.Code))
             {
                 foreach (Move move in moves) // it may be the fault of one
                 {
-                    move.Answer.SetResult(move.IsSettling ? failed : await TryAsync([move]));
+                    move.Answer.SetResult(move.IsSettling ? failed : (await TryAsync([move])).Error);
                 }
 
                 continue;
@@ -90,9 +90,9 @@ internal sealed class DeadLetterLane(TopicPartition partition, DeadLetters lette
         List<Move> moves = [];
         lock (gate)
         {
-            while (moves.Count < MaxTogether && waiting.TryPeek(out Move? next) && (moves.Count == 0 || next.Target.Id == moves[0].Target.Id))
+            while (moves.Count < MaxTogether && waiting.TryDequeue(out Move? next))
             {
-                moves.Add(waiting.Dequeue());
+                moves.Add(next);
             }
 
             isMoving = moves.Count > 0;
@@ -101,19 +101,22 @@ internal sealed class DeadLetterLane(TopicPartition partition, DeadLetters lette
         return moves;
     }
 
-    private async Task<Error> TryAsync(List<Move> moves)
+    private async Task<(Error Error, bool HasTarget)> TryAsync(List<Move> moves)
     {
         try
         {
-            return await InTransactionAsync(moves);
+            return (await letters.DemandAsync(moves[0].Topic)).TryGet(out TopicImage? target, out Error refused)
+                ? (await InTransactionAsync(moves, target), true)
+                : (refused, false);
         }
         catch (Exception failure)
         {
-            return new Error(failure is OperationCanceledException or ObjectDisposedException ? ErrorCode.ShuttingDown : ErrorCode.Internal, failure.Message);
+            ErrorCode code = failure is OperationCanceledException or ObjectDisposedException ? ErrorCode.ShuttingDown : ErrorCode.Internal;
+            return (new Error(code, failure.Message), true);
         }
     }
 
-    private async Task<Error> InTransactionAsync(List<Move> moves)
+    private async Task<Error> InTransactionAsync(List<Move> moves, TopicImage target)
     {
         Result<TransactionImage> begun = await transactions.BeginAsync(new BeginRequest(name, Timeout, string.Empty) { IsOwn = true }, CancellationToken.None);
         if (!begun.TryGet(out TransactionImage? image, out Error refused))
@@ -128,11 +131,11 @@ internal sealed class DeadLetterLane(TopicPartition partition, DeadLetters lette
         }
 
         // Both partitions at once, instead of each by its leader.
-        Error failed = await transactions.RegisterAsync(transaction, [partition, DeadLetters.PartitionFor(partition, moves[0].Target)], CancellationToken.None);
+        Error failed = await transactions.RegisterAsync(transaction, [partition, DeadLetters.PartitionFor(partition, target)], CancellationToken.None);
         for (int i = 0; failed.Code == ErrorCode.None && i < moves.Count; i++)
         {
             Move move = moves[i];
-            failed = await letters.CopyAsync(move.Source, move.Topic, move.Target, move.Messages, transaction.Producer);
+            failed = await letters.CopyAsync(move.Source, move.Topic, target, move.Messages, transaction.Producer);
         }
 
         if (failed.Code != ErrorCode.None)
@@ -167,7 +170,7 @@ internal sealed class DeadLetterLane(TopicPartition partition, DeadLetters lette
         }
     }
 
-    private sealed record Move(ILeaderPartition Source, TopicImage Topic, TopicImage Target, GivenUp Messages, TaskCompletionSource<Error> Answer)
+    private sealed record Move(ILeaderPartition Source, TopicImage Topic, GivenUp Messages, TaskCompletionSource<Error> Answer)
     {
         /// <summary>What becomes of them is up to the transaction.</summary>
         public bool IsSettling { get; private set; }

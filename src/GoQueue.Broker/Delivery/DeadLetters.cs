@@ -26,8 +26,8 @@ internal sealed class DeadLetters(IMetadataLog metadata, ITopicRequests topics, 
             return new Error(ErrorCode.UnknownTopic, $"topic {source.Partition.Topic} is deleted");
         }
 
-        Result<TopicImage> made = await DemandAsync(topic);
-        return made.TryGet(out TopicImage? target, out Error refused) ? await LaneOf(source.Partition).MoveAsync(source, topic, target, messages) : refused;
+        // Queued before anything is awaited, so that the dead-letter topic gets the messages in the order of the calls.
+        return await LaneOf(source.Partition).MoveAsync(source, topic, messages);
     }
 
     public void TakeOver(ILeaderPartition source, IReadOnlyList<ProducerIdentity> open)
@@ -90,7 +90,7 @@ internal sealed class DeadLetters(IMetadataLog metadata, ITopicRequests topics, 
         lanes.GetOrAdd(partition, static (id, parts) => new DeadLetterLane(id, parts.Letters, parts.Transactions, parts.Metadata), (Letters: this, Transactions: transactions, Metadata: metadata));
 
     /// <summary>A topic can be found a moment before it takes messages: who comes while it is made waits for who makes it.</summary>
-    private async ValueTask<Result<TopicImage>> DemandAsync(TopicImage source)
+    internal async ValueTask<Result<TopicImage>> DemandAsync(TopicImage source)
     {
         string name = DeadLetterTopic.Of(source.Name);
         Task<Result<TopicImage>>? made;

@@ -32,7 +32,8 @@ internal sealed class DeliveryMetrics : IDisposable
         lettersRefused = meter.CreateCounter<long>("goqueue.groups.refused.dead.letters", null, "Messages that a dead-letter topic did not take; they stay where they are and are tried again.");
         redriven = meter.CreateCounter<long>("goqueue.groups.redriven.messages", null, "Dead letters sent again by redrives of the cluster.");
         BrokerMetrics.ShowFromZero(delivered, redelivered, acknowledged, failed, expired, deadLetters, lettersRefused, redriven);
-        meter.CreateObservableGauge("goqueue.groups.lag.messages", () => Lag, null, "Consumer lag of a group in a topic. Sum it over all nodes.");
+        meter.CreateObservableGauge(
+            "goqueue.groups.lag.messages", () => Lag, null, "Consumer lag of a group in a topic. Sum it over all nodes.");
     }
 
     /// <summary>Leased now, by lane.</summary>

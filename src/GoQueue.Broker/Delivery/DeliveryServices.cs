@@ -43,7 +43,7 @@ internal sealed class DeliveryServices(IMetadataLog metadata, BrokerEnvironment 
         }
     }
 
-    /// <summary>Whether the group has the name of this dead-letter topic. A group that this node does not know yet may have that name.</summary>
+    /// <summary>Whether the group is named after this dead-letter topic, or is not known on this node yet.</summary>
     public bool MayBeRedrive(TopicId topic, GroupId group) =>
         metadata.Image.TryGetTopic(topic, out TopicImage? letters) && DeadLetterTopic.IsOne(letters.Name)
         && (!metadata.Image.TryGetGroup(group, out GroupImage? image) || image.Name == letters.Name);

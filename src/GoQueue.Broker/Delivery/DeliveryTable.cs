@@ -202,7 +202,8 @@ internal sealed class DeliveryTable(DeliveryServices services)
     {
         // A wait of zero only subscribes: it creates the group's offset in this partition (see GroupSubscriptions).
         GroupStart? start = maxWait == TimeSpan.Zero ? request.Start : null;
-        if (!(await OpenAsync(partition, request.Group, start, request.Epoch, request.Order)).TryGet(out GroupDelivery? delivery, out Error refused))
+        Result<GroupDelivery> opened = await OpenAsync(partition, request.Group, start, request.Epoch, request.Order);
+        if (!opened.TryGet(out GroupDelivery? delivery, out Error refused))
         {
             return OperationReply.Refused(refused);
         }

@@ -13,7 +13,7 @@ internal sealed record GroupPosition(Offset Start, long Lag)
         ? new GroupPosition(cursor.Start, state.Cursors.CountUnsettled(cursor, logStart, end))
         : new GroupPosition(Offset.None, 0);
 
-    /// <summary>Where a group starts in a partition that it has not read. A partition added after the group is read from its start.</summary>
+    /// <summary>Where a group starts in an unread partition. A partition added after the group is read from its start.</summary>
     /// <param name="addedAt">None for a partition that the topic was created with.</param>
     public static GroupStart StartOf(GroupImage group, UnixMillis addedAt) =>
         !addedAt.IsNone && addedAt.Value >= group.Created.Value ? GroupStart.Earliest : group.Start;

@@ -309,7 +309,8 @@ internal sealed partial class GroupRequests
                     || (now.TryGetMember(Member, out _) && now.PartitionsOf(Member).Assigned.SequenceEqual(Partitions.Select(static source => source.Partition)))));
 
         public LeaseRequest LeaseOf(Source source, PollRequest request) =>
-            new(Group.Id, source.Epoch, GroupPosition.StartOf(Group, source.AddedAt), request.MaxMessages, request.MaxBytes, MaxInFlight, IsExclusive ? Visibility : request.Visibility ?? Visibility, request.Consumer)
+            new(Group.Id, source.Epoch, GroupPosition.StartOf(Group, source.AddedAt), request.MaxMessages, request.MaxBytes, MaxInFlight,
+                IsExclusive ? Visibility : request.Visibility ?? Visibility, request.Consumer)
             {
                 Order = Group.Order,
                 Received = !IsExclusive ? null : request.Received?.Of(source.Partition) ?? (IsResumed ? 0 : null),

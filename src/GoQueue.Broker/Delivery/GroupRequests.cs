@@ -109,7 +109,9 @@ internal sealed partial class GroupRequests(GroupMembership membership, IPartiti
             all.AddRange(stands);
         }
 
-        return hasMembers ? all : [.. all.GroupBy(static one => one.Topic).Where(topic => MayRead(group, topic)).SelectMany(static one => one)];
+        return hasMembers
+            ? all
+            : [.. all.GroupBy(static one => one.Topic).Where(topic => MayRead(group, topic)).SelectMany(static one => one)];
     }
 
     /// <summary>A topic that is entirely unavailable may hold offsets of the group, so it is reported with its errors.</summary>

@@ -45,7 +45,8 @@ internal sealed class GroupSubscriptions(IPartitionRoutes routes, IMetadataLog m
         {
             await TaskWaiting.AllAsync(some.Select(async one =>
             {
-                using OperationReply reply = await routes.OperateAsync(one.Partition, one.Lease.ToWait(TimeSpan.Zero), CancellationToken.None);
+                using OperationReply reply =
+                    await routes.OperateAsync(one.Partition, one.Lease.ToWait(TimeSpan.Zero), CancellationToken.None);
             }));
         }
     }

@@ -70,7 +70,8 @@ internal sealed class UnreadLag(IPartitionRoutes routes)
         int firstLocal = isSubscribed ? 0 : local.Min(static index => index.Value);
         int withOffset = local.Count;
         long messages = 0;
-        foreach (PartitionImage[] some in topic.Partitions.Where(one => !local.Contains(one.Index) && one.Leader is not null).Chunk(AskedAtOnce))
+        IEnumerable<PartitionImage> others = topic.Partitions.Where(one => !local.Contains(one.Index) && one.Leader is not null);
+        foreach (PartitionImage[] some in others.Chunk(AskedAtOnce))
         {
             PositionReply?[] replies = new PositionReply?[some.Length];
             await TaskWaiting.AllAsync(some.Select(async (partition, i) =>

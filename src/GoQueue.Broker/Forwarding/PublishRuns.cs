@@ -34,7 +34,8 @@ public sealed class PublishRuns(IPartitionRoutes routes)
     }
 
     /// <summary>The outer task completes when the batch is submitted, the inner task when its response arrives.</summary>
-    private async Task<Task<PublishReceipt>> SubmitAsync(Run run, Task<Task<PublishReceipt>>? previous, PublishRequest request, bool mustDrain)
+    private async Task<Task<PublishReceipt>> SubmitAsync(
+        Run run, Task<Task<PublishReceipt>>? previous, PublishRequest request, bool mustDrain)
     {
         Task<PublishReceipt>? earlier = previous is null ? null : await previous;
         run.IsLocal &= routes.LeadsHere(request.Partition);

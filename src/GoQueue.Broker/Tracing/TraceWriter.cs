@@ -189,7 +189,7 @@ internal sealed class TraceWriter : IDisposable
     private static string? GroupOf(TraceNote note, MetadataImage image) =>
         note.Group is not { } id ? null : image.TryGetGroup(id, out GroupImage? found) ? found.Name : id.ToString();
 
-    /// <summary>The group named after a dead-letter topic acknowledges a message to redrive it (in a transaction) or to discard it.</summary>
+    /// <summary>The group named after a dead-letter topic acknowledges to redrive (in a transaction) or to discard.</summary>
     private static TraceNote Classified(TraceNote note, TopicImage topic, string? group) =>
         note.Step == TraceStep.Acked && group == topic.Name && DeadLetterTopic.IsOne(topic.Name)
             ? note with { Step = note.IsInTransaction ? TraceStep.Redriven : TraceStep.Discarded }

@@ -117,7 +117,8 @@ internal static class DeadLetterCommands
     }
 
     private static Task WarnOfOpenTransactionsAsync(Session session, GoQueueClient client, string topic) =>
-        OpenTransactions.WarnAsync(session, OpenTransactions.FindWarningAsync(client, GoQueueDeadLetters.TopicOf(topic), null, session.Cancel));
+        OpenTransactions.WarnAsync(
+            session, OpenTransactions.FindWarningAsync(client, GoQueueDeadLetters.TopicOf(topic), null, session.Cancel));
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 

@@ -49,7 +49,8 @@ internal sealed class BundleContents(GoQueueClient client, Bundle bundle, Cancel
         await AddAsync("cluster/reassignment.json", async () => ClusterResult.Document(await client.Cluster.GetReassignmentAsync(cancellationToken)));
         await AddAsync("cluster/partitions.json", async () => new JsonArray([.. (await ClusterCommands.AllAsync(client.Cluster, new ListPartitionsRequest(), int.MaxValue, cancellationToken)).Select(ClusterResult.Document)]));
         await AddAsync("cluster/topics.json", async () => TopicResult.OfMany(await client.Admin.ListTopicsAsync(cancellationToken)).Document);
-        await AddAsync("cluster/groups.json", async () => GroupResult.OfMany(await client.Groups.ListAsync(cancellationToken)).Document);
+        await AddAsync("cluster/groups.json", async () =>
+            GroupResult.OfMany(await GroupCommands.ListWithPositionsAsync(client, string.Empty, cancellationToken)).Document);
         if (problems.Length > 0)
         {
             bundle.Add("problems.txt", problems.ToString());

@@ -14,6 +14,9 @@ internal static class GroupCommands
 {
     private const int DescribedAtOnce = 8;
 
+    /// <summary>Bounds the listing when there are very many groups or partitions are unavailable.</summary>
+    private static readonly TimeSpan LagTimeout = TimeSpan.FromSeconds(30);
+
     public static void AddTo(CommandTree tree)
     {
         Command group = tree.AddGroup(
@@ -40,26 +43,36 @@ internal static class GroupCommands
             new Command("list", "List the groups with their consumer lag.") { search },
             new CommandText(
                 "LAG counts the unacknowledged messages in all partitions of the group's topics. "
-                + "A + after the number means that some partitions are unavailable, so the lag may be higher."),
+                + "A + after the number means that some partitions are unavailable, so the lag may be higher. "
+                + "A - means that the lag could not be determined within 30 seconds."),
             session => session.WithClientAsync(async client =>
             {
-                IReadOnlyList<ConsumerGroup> groups = await client.Groups.ListAsync(session.Get(search) ?? string.Empty, session.Cancel);
-                IReadOnlyList<ConsumerGroupPosition>?[] positions = new IReadOnlyList<ConsumerGroupPosition>?[groups.Count];
-                ParallelOptions parallel = new() { MaxDegreeOfParallelism = DescribedAtOnce, CancellationToken = session.Cancel };
-                await Parallel.ForAsync(0, groups.Count, parallel, async (i, cancel) =>
-                {
-                    try
-                    {
-                        positions[i] = (await client.Groups.DescribeAsync(groups[i].Name, cancel)).Positions;
-                    }
-                    catch (GoQueueException)
-                    {
-                        // The group was deleted meanwhile or its lag is unavailable; it is listed without lag.
-                    }
-                });
-                session.Results.Write(GroupResult.OfMany(groups.Zip(positions)));
+                string text = session.Get(search) ?? string.Empty;
+                session.Results.Write(GroupResult.OfMany(await ListWithPositionsAsync(client, text, session.Cancel)));
                 return ExitCode.Ok;
             }));
+    }
+
+    /// <summary>The positions are null for a group that was deleted meanwhile or could not be described in time.</summary>
+    public static async Task<IEnumerable<(ConsumerGroup, IReadOnlyList<ConsumerGroupPosition>?)>> ListWithPositionsAsync(
+        GoQueueClient client, string search, CancellationToken cancel)
+    {
+        IReadOnlyList<ConsumerGroup> groups = await client.Groups.ListAsync(search, cancel);
+        IReadOnlyList<ConsumerGroupPosition>?[] positions = new IReadOnlyList<ConsumerGroupPosition>?[groups.Count];
+        using CancellationTokenSource timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        timeout.CancelAfter(LagTimeout);
+        await Parallel.ForAsync(0, groups.Count, new ParallelOptions { MaxDegreeOfParallelism = DescribedAtOnce }, async (i, _) =>
+        {
+            try
+            {
+                positions[i] = (await client.Groups.DescribeAsync(groups[i].Name, timeout.Token)).Positions;
+            }
+            catch (Exception failure) when (failure is GoQueueException or OperationCanceledException && !cancel.IsCancellationRequested)
+            {
+                // The group is listed without lag.
+            }
+        });
+        return groups.Zip(positions);
     }
 
     private static void AddDescribe(CommandTree tree, Command group)

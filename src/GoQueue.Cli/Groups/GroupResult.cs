@@ -121,7 +121,8 @@ internal static class GroupResult
 
     /// <summary>A plus sign marks a lower bound: the leader of some partition did not respond.</summary>
     private static string LagText(IReadOnlyList<ConsumerGroupPosition> positions) =>
-        Text(positions.Sum(static position => position.Lag)) + (positions.Any(static position => position.Error is not null) ? "+" : string.Empty);
+        Text(positions.Sum(static position => position.Lag))
+            + (positions.Any(static position => position.Error is not null) ? "+" : string.Empty);
 
     private static JsonArray Array<T>(IEnumerable<T> items, Func<T, JsonNode> toJson) => [.. items.Select(toJson)];
 

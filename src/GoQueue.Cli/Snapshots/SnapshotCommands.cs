@@ -54,8 +54,10 @@ internal static class SnapshotCommands
 
                 found = wanted.Length == 0 ? [.. await client.Admin.ListTopicsAsync(session.Cancel)] : found;
                 Directory.CreateDirectory(path);
-                SnapshotWriter writer = new(client, path, session.Get(wait) ?? DefaultTransactionWait, session.Environment.Time, session.Cancel);
-                SnapshotManifest made = await writer.WriteAsync(found, !session.Get(noDelayed), isWhole: wanted.Length == 0, session.Notices.Say);
+                SnapshotWriter writer =
+                    new(client, path, session.Get(wait) ?? DefaultTransactionWait, session.Environment.Time, session.Cancel);
+                SnapshotManifest made = await writer.WriteAsync(
+                    found, !session.Get(noDelayed), isWhole: wanted.Length == 0, session.Notices.Say);
                 session.Results.Write(ResultOf(made.Topics.Select(topic => (topic.Name, topic))));
                 return ExitCode.Ok;
             }));

@@ -53,9 +53,11 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
         // Times and ids are those of the first time, so nothing may judge them yet.
         await client.Admin.CreateTopicAsync(
             name, topic.Messages.Count, settings with { Timestamps = TopicTimestamps.Create, TimestampDifference = Timeout.InfiniteTimeSpan, DeduplicationWindow = TimeSpan.Zero }, cancel);
-        await using (GoQueueProducer producer = client.CreateProducer(new ProducerOptions { MaxWaitingSends = PartitionsAtOnce * ChunkMessages }))
+        ProducerOptions options = new() { MaxWaitingSends = PartitionsAtOnce * ChunkMessages };
+        await using (GoQueueProducer producer = client.CreateProducer(options))
         {
-            await Parallel.ForEachAsync(Enumerable.Range(0, topic.Messages.Count), new ParallelOptions { MaxDegreeOfParallelism = PartitionsAtOnce, CancellationToken = cancel }, async (partition, _) =>
+            ParallelOptions parallel = new() { MaxDegreeOfParallelism = PartitionsAtOnce, CancellationToken = cancel };
+            await Parallel.ForEachAsync(Enumerable.Range(0, topic.Messages.Count), parallel, async (partition, _) =>
             {
                 List<(SnapshotGroup Group, long Offset)> open =
                 [

@@ -12,7 +12,8 @@ namespace GoQueue.Cli.Snapshots;
 /// Copies topics into a folder while they are in use. Positions of groups are read first, then what is delayed, then the messages: what moves from one to the next
 /// meanwhile is in the copy twice rather than not at all.
 /// </summary>
-internal sealed class SnapshotWriter(GoQueueClient client, string folder, TimeSpan transactionWait, TimeProvider time, CancellationToken cancel)
+internal sealed class SnapshotWriter(
+    GoQueueClient client, string folder, TimeSpan transactionWait, TimeProvider time, CancellationToken cancel)
 {
     public async Task<SnapshotManifest> WriteAsync(IReadOnlyList<TopicDescription> topics, bool withDelayed, bool isWhole, Action<string> say)
     {

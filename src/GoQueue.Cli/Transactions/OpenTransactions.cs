@@ -18,7 +18,8 @@ internal static class OpenTransactions
 
     /// <summary>A warning if open transactions hide messages now, otherwise null. Errors are left to the read itself.</summary>
     /// <param name="partitions">Null for all.</param>
-    public static async Task<string?> FindWarningAsync(GoQueueClient client, string topic, IReadOnlyList<int>? partitions, CancellationToken cancel)
+    public static async Task<string?> FindWarningAsync(
+        GoQueueClient client, string topic, IReadOnlyList<int>? partitions, CancellationToken cancel)
     {
         try
         {
@@ -26,7 +27,7 @@ internal static class OpenTransactions
             List<(int Partition, PartitionOffsets Offsets)> blocked = await FindBlockedAsync(client, topic, partitions, cancel);
             return blocked.Count == 0 ? null
                 : $"goqueue: warning: the result is incomplete: {await DescribeAsync(client, topic, blocked, cancel)}; "
-                    + $"up to {blocked.Sum(static one => one.Offsets.HighWatermark - one.Offsets.LastStable)} messages are not readable yet";
+                    + $"up to {blocked.Sum(static one => one.Offsets.HighWatermark - one.Offsets.LastStable)} messages are hidden";
         }
         catch (Exception failure) when (failure is GoQueueException or OperationCanceledException)
         {
@@ -93,7 +94,8 @@ internal static class OpenTransactions
             ids =
             [
                 .. (await client.Transactions.ListAsync(cancel))
-                    .Where(open => open.Partitions.Any(one => one.Topic == topic && blocked.Exists(held => held.Partition == one.Partition)))
+                    .Where(open => open.Partitions.Any(one => one.Topic == topic
+                        && blocked.Exists(held => held.Partition == one.Partition)))
                     .Select(static open => $"'{open.TransactionalId}'"),
             ];
         }

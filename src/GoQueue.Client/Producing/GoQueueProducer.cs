@@ -8,7 +8,7 @@ using GoQueue.Core.Records;
 namespace GoQueue.Client;
 
 /// <summary>
-/// Sends messages. Messages are collected per partition into batches, sent over connections of the producer's own, and sent again until they
+/// Sends messages. Messages are batched per partition, sent over the producer's own connections, and retried until they
 /// are acknowledged or <see cref="ProducerOptions.DeliveryTimeout"/> is over. Make one per process and share it: every member is safe from any thread.
 /// </summary>
 /// <remarks>

@@ -71,7 +71,9 @@ internal static class MessageSpans
     /// <param name="messages">The messages as the caller passed them.</param>
     /// <param name="send">Publishes the messages, which carry their trace context by then.</param>
     public static async Task<IReadOnlyList<DelayedReport>> SendDelayedAsync(
-        string topic, IReadOnlyList<ProducerMessage> messages, Func<IReadOnlyList<ProducerMessage>, Task<IReadOnlyList<DelayedReport>>> send)
+        string topic,
+        IReadOnlyList<ProducerMessage> messages,
+        Func<IReadOnlyList<ProducerMessage>, Task<IReadOnlyList<DelayedReport>>> send)
     {
         if (!AreWanted)
         {

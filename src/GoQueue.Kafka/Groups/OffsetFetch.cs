@@ -87,7 +87,8 @@ internal sealed partial class OffsetFetchRequest
             Offset next = one.Committed.IsNone && described.Type == Metadata.Groups.GroupType.Shared ? one.Start : one.Done;
             if (!next.IsNone && names.ShowsTopic(one.Partition.Topic, out string topic))
             {
-                stands.Add(new Stand(topic, one.Partition.Partition.Value, one.Error.Code.ToGroupError(), one.Partition, next) { IsUndecided = one.IsUndecided });
+                stands.Add(new Stand(topic, one.Partition.Partition.Value, one.Error.Code.ToGroupError(), one.Partition, next)
+                    { IsUndecided = one.IsUndecided });
             }
         }
 

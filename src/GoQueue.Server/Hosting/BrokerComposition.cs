@@ -90,7 +90,8 @@ internal static class BrokerComposition
             closing.Push(() => CloseAsync(node, member, state));
             OpenConnections connections = services.GetRequiredService<OpenConnections>();
             ClusterComposition.StartLoop(
-                stopping => UntilLateAsync("the quota exchange", node.Quotas.RunAsync(connections.CountHolders, stopping), state, log), closing);
+                stopping => UntilLateAsync("the quota exchange", node.Quotas.RunAsync(connections.CountHolders, stopping), state, log),
+                closing);
             RedriveRecord record = services.GetRequiredService<RedriveRecord>();
             ClusterComposition.StartLoop(
                 stopping => UntilLateAsync("running redrives", node.RedriveAsync(record.Ended, stopping), state, log), closing);

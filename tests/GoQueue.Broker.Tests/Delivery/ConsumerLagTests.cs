@@ -70,7 +70,8 @@ public sealed class ConsumerLagTests
         TopicId topic = cluster.Partition.Topic;
         PartitionImage[] layout =
         [
-            .. nodes.Select((node, i) => PartitionImage.New(new PartitionIndex(i), HashRange.Equal(i, 3), NodeList.From([new NodeId(node)]))),
+            .. nodes.Select((node, i) =>
+                PartitionImage.New(new PartitionIndex(i), HashRange.Equal(i, 3), NodeList.From([new NodeId(node)]))),
         ];
         TopicSettings settings = TopicSettings.Default with { ReplicationFactor = 1, MinInSyncReplicas = 1 };
         await cluster.DecideAsync(new CreateTopicCommand(topic, "jobs", settings, layout, Batches.Time));
@@ -78,7 +79,8 @@ public sealed class ConsumerLagTests
         foreach ((string node, TopicPartition partition) in nodes.Zip(partitions))
         {
             await Eventually.TrueAsync(() => cluster[node].Offsets(partition).IsOk, "the partition has a leader");
-            Assert.True((await cluster[node].Broker.Partitions.PublishAsync(new PublishRequest(partition, Batches.Of("a", "b"), Acks.All))).IsOk);
+            PublishRequest publish = new(partition, Batches.Of("a", "b"), Acks.All);
+            Assert.True((await cluster[node].Broker.Partitions.PublishAsync(publish)).IsOk);
         }
 
         PollRequest poll = new("workers", ["jobs"], 1, 1 << 20, TimeSpan.FromSeconds(30), null) { Partitions = partitions[1..] };
@@ -106,7 +108,7 @@ public sealed class ConsumerLagTests
         await cluster["n1"].PublishAsync(Batches.Of("a"));
         Assert.Single(await new Worker(cluster["n1"].Broker.Groups, "workers", "orders").PollAsync());
         await cluster["n1"].CrashAsync();
-        await cluster.FenceAsync("n1");
+        cluster.Network.Cut(new NodeId("n1"));
 
         GroupDescription group = (await cluster["n2"].Broker.Groups.DescribeAsync("workers", CancellationToken.None)).Value;
 
@@ -118,7 +120,8 @@ public sealed class ConsumerLagTests
     {
         foreach (int partition in partitions)
         {
-            PublishReceipt receipt = await broker.PublishAsync(topic with { Partition = new PartitionIndex(partition) }, Batches.Of("a", "b"));
+            PublishReceipt receipt =
+                await broker.PublishAsync(topic with { Partition = new PartitionIndex(partition) }, Batches.Of("a", "b"));
             Assert.True(receipt.IsOk, receipt.Error.ToString());
         }
     }

@@ -91,7 +91,9 @@ internal sealed class TestCluster : IAsyncDisposable
         IReadOnlyList<PartitionImage> layout = [.. Enumerable.Range(0, partitions).Select(index => PartitionImage.New(new PartitionIndex(index), HashRange.Equal(index, partitions), list))];
         TopicSettings chosen = (settings ?? TopicSettings.Default) with { ReplicationFactor = list.Count, MinInSyncReplicas = settings?.MinInSyncReplicas > 1 ? settings.MinInSyncReplicas : Math.Min(2, list.Count) };
         await DecideAsync(new CreateTopicCommand(Topic, "orders", chosen, layout, Batches.Time) { Creator = new Creator("ada", "importer") });
-        await Eventually.TrueAsync(() => Leader.Offsets(Partition).IsOk, "the leader knows the end of the new partition");
+        await Eventually.TrueAsync(
+            () => layout.All(partition => Leader.Offsets(new TopicPartition(Topic, partition.Index)).IsOk),
+            "the leader knows the ends of the new partitions");
     }
 
     public async Task<MetadataOutcome> DecideAsync(MetadataCommand command)

@@ -11,6 +11,8 @@ namespace GoQueue.Broker.Tests.Tracing;
 /// <summary>Traces of failed messages: their status, their cost, and the backlog at a shutdown.</summary>
 public sealed class FailureTraceTests
 {
+    private static readonly TraceSearch ByKey = new() { Topic = "orders", Key = "k", Limit = 1000 };
+
     [Theory]
     [InlineData(Settlement.Reject)]
     [InlineData(Settlement.Return)]
@@ -64,7 +66,7 @@ public sealed class FailureTraceTests
         listener.SetMeasurementEventCallback<long>((_, bytes, _, _) => Interlocked.Add(ref fetchedBytes, bytes));
         listener.Start();
 
-        IReadOnlyList<MessageTrace> found = await broker.Traces.SearchAsync(new TraceSearch { Key = "k", Limit = 1000 });
+        IReadOnlyList<MessageTrace> found = await broker.Traces.SearchAsync(ByKey);
 
         Assert.Equal(400, found.Count);
         Assert.InRange(fetchedBytes, 1, 5 * broker.LoopOf(partition).SizeBytes);
@@ -83,7 +85,7 @@ public sealed class FailureTraceTests
         }
 
         await using TestBroker restarted = TestBroker.Open(disk, Traced.On);
-        Assert.Equal(isOutOfTime ? 0 : 400, (await restarted.Traces.SearchAsync(new TraceSearch { Key = "k", Limit = 1000 })).Count);
+        Assert.Equal(isOutOfTime ? 0 : 400, (await restarted.Traces.SearchAsync(ByKey)).Count);
     }
 
     /// <summary>Leaves 400 events in the backlog: the writer has handled an earlier event and waits for the clock.</summary>

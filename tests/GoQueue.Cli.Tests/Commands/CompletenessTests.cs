@@ -15,7 +15,8 @@ public sealed class CompletenessTests(RunningBroker broker) : IClassFixture<Runn
         string topic = await broker.CreateTopicAsync("--partitions", "1");
         string[] priorities = ["background", "low", "normal", "high", "critical"];
         string[] values = [.. Enumerable.Range(0, 40).Select(static i => $"v{i}")];
-        string lines = string.Join('\n', values.Select((value, i) => $$"""{"key":"k","value":"{{value}}","priority":"{{priorities[i % 5]}}"}"""));
+        string lines = string.Join(
+            '\n', values.Select((value, i) => $$"""{"key":"k","value":"{{value}}","priority":"{{priorities[i % 5]}}"}"""));
         using TempFolder folder = new();
 
         await broker.RunWithInputAsync(Encoding.UTF8.GetBytes(lines), "produce", topic, "--input", "json");
@@ -59,13 +60,16 @@ public sealed class CompletenessTests(RunningBroker broker) : IClassFixture<Runn
         await using GoQueueTransaction open = await client.Transactions.BeginAsync("hides", TimeSpan.FromMinutes(10));
         await open.PublishAsync(letters, ProducerMessage.OfText(null, "undecided"));
 
-        string[][] commands = [["consume", letters], ["message", "search", letters], ["dlq", "list"], ["dlq", "peek", topic], ["dlq", "redrive", topic]];
+        string[][] commands =
+            [["consume", letters], ["message", "search", letters], ["dlq", "list"], ["dlq", "peek", topic], ["dlq", "redrive", topic]];
         foreach (string[] command in commands)
         {
-            Assert.Contains($"the open transaction 'hides' blocks {letters}/0", (await broker.RunAsync(command)).Error, StringComparison.Ordinal);
+            Assert.Contains(
+                $"the open transaction 'hides' blocks {letters}/0", (await broker.RunAsync(command)).Error, StringComparison.Ordinal);
         }
 
-        Assert.DoesNotContain("transaction", (await broker.RunAsync("consume", letters, "--isolation", "uncommitted")).Error, StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "transaction", (await broker.RunAsync("consume", letters, "--isolation", "uncommitted")).Error, StringComparison.Ordinal);
         Assert.DoesNotContain("transaction", (await broker.RunAsync("consume", topic)).Error, StringComparison.Ordinal);
     }
 

@@ -43,7 +43,8 @@ public sealed class BatchTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         await node.CreateTopicAsync("mixed");
         long producer = (await node.SendAsync("POST", "/v1/producers", "{}")).Json.GetProperty("producer").GetInt64();
         string[] values = [.. Enumerable.Range(0, 1500).Select(i => $"v{i}")];
-        string messages = string.Join(',', values.Select((value, i) => $$"""{"value":"{{value}}","priority":"{{(i % 2 == 0 ? "low" : "high")}}"}"""));
+        string messages = string.Join(
+            ',', values.Select((value, i) => $$"""{"value":"{{value}}","priority":"{{(i % 2 == 0 ? "low" : "high")}}"}"""));
 
         for (int attempt = 0; attempt < 2; attempt++)
         {

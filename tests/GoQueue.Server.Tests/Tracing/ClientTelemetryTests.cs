@@ -67,7 +67,8 @@ public sealed class ClientTelemetryTests
     public async Task Every_delayed_publish_has_a_span_and_carries_its_context()
     {
         List<Activity> spans = [];
-        using TracerProvider tracing = Sdk.CreateTracerProviderBuilder().AddSource(GoQueueTelemetry.SourceName).AddInMemoryExporter(spans).Build();
+        using TracerProvider tracing =
+            Sdk.CreateTracerProviderBuilder().AddSource(GoQueueTelemetry.SourceName).AddInMemoryExporter(spans).Build();
         await using TestNode node = await TestNode.StartAsync();
         await using GoQueueClient client = GoQueueClient.Connect($"http://{node.Host.Addresses.Grpc}");
         await client.Admin.CreateTopicAsync("later", 1);
@@ -84,12 +85,14 @@ public sealed class ClientTelemetryTests
         }
 
         IReadOnlyList<WaitingMessage> waiting = [];
-        await GoQueue.Testing.Eventually.TrueAsync(async () => (waiting = await client.Delayed.ListAsync("later")).Count == 4, "all are scheduled");
+        await GoQueue.Testing.Eventually.TrueAsync(
+            async () => (waiting = await client.Delayed.ListAsync("later")).Count == 4, "all are scheduled");
         Activity[] sent = [.. spans.ToArray().Where(static span => span?.DisplayName == "send later")];
         Assert.All(sent, span => Assert.Equal(request.SpanId, span.ParentSpanId));
         Assert.Equal(
             sent.Select(static span => span.Id).Order(),
-            waiting.Select(static one => Encoding.UTF8.GetString(one.Headers.Single(static header => header.Key == "traceparent").Value.Span)).Order());
+            waiting.Select(static one =>
+                Encoding.UTF8.GetString(one.Headers.Single(static header => header.Key == "traceparent").Value.Span)).Order());
     }
 
     /// <summary>Method: a request with more baggage than fits sends messages. Their handler gets on with what fits.</summary>
