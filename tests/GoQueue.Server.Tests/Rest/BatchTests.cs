@@ -40,8 +40,9 @@ public sealed class BatchTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     [Fact]
     public async Task Alternating_priorities_are_stored_in_request_order_and_once_after_a_retry()
     {
-        await node.CreateTopicAsync("mixed");
-        long producer = (await node.SendAsync("POST", "/v1/producers", "{}")).Json.GetProperty("producer").GetInt64();
+        await using TestNode own = await TestNode.StartAsync(); // the shared node accepts only 1,000 messages per request
+        await own.CreateTopicAsync("mixed");
+        long producer = (await own.SendAsync("POST", "/v1/producers", "{}")).Json.GetProperty("producer").GetInt64();
         string[] values = [.. Enumerable.Range(0, 1500).Select(i => $"v{i}")];
         string messages = string.Join(
             ',', values.Select((value, i) => $$"""{"value":"{{value}}","priority":"{{(i % 2 == 0 ? "low" : "high")}}"}"""));
@@ -49,10 +50,10 @@ public sealed class BatchTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         for (int attempt = 0; attempt < 2; attempt++)
         {
             string path = $"/v1/topics/mixed/batch?producer={producer}&number=0";
-            Assert.Equal(HttpStatusCode.OK, (await node.SendAsync("POST", path, $$"""{"messages":[{{messages}}]}""")).Status);
+            Assert.Equal(HttpStatusCode.OK, (await own.SendAsync("POST", path, $$"""{"messages":[{{messages}}]}""")).Status);
         }
 
-        JsonElement stored = (await node.ReadAsync("mixed", "?limit=10000")).GetProperty("messages");
+        JsonElement stored = (await own.ReadAsync("mixed", "?limit=10000")).GetProperty("messages");
         Assert.Equal(values, stored.EnumerateArray().Select(message => message.GetProperty("value").GetString()));
     }
 

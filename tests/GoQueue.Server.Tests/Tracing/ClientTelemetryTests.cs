@@ -74,7 +74,7 @@ public sealed class ClientTelemetryTests
         await client.Admin.CreateTopicAsync("later", 1);
         ProducerMessage message = ProducerMessage.OfText(null, "a");
         DateTimeOffset due = DateTimeOffset.UtcNow.AddHours(1);
-        using Activity request = new Activity("request").Start();
+        using Activity request = new Activity("request") { ActivityTraceFlags = ActivityTraceFlags.Recorded }.Start();
 
         await client.Delayed.PublishAsync("later", [message, message], due);
         await client.Delayed.ReplaceAsync("later", "reminder", message, due);
