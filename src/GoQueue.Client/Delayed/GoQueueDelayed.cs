@@ -7,12 +7,14 @@ using Google.Protobuf;
 namespace GoQueue.Client;
 
 /// <summary>
-/// Messages that are published now and delivered later. They are stored and replicated at once, and readers see them when they are due: once, with a new offset and the timestamp of
-/// that moment. Every method makes one call within <see cref="GoQueueClientOptions.RequestTimeout"/>, at any node, and is safe to use from any thread. Failures are <see cref="GoQueueException"/>.
+/// Publishes and manages delayed messages. A delayed message is stored and replicated immediately, and becomes visible to consumers when it
+/// is due. It appears exactly once, with a new offset and the timestamp of its delivery. Each method makes one call to any node within
+/// <see cref="GoQueueClientOptions.RequestTimeout"/>. This class is thread-safe. Failures throw <see cref="GoQueueException"/>.
 /// </summary>
 /// <remarks>
-/// Publishing is not repeated when nobody knows whether it succeeded (OutcomeUnknown, Timeout): that may deliver the message twice. Messages with a <see cref="ProducerMessage.MessageId"/> are safe to repeat within the
-/// topic's deduplication window, and so are repeated.
+/// The client does not retry a publish whose outcome is unknown (OutcomeUnknown, Timeout), because a retry could deliver the message twice.
+/// It does retry messages that have a <see cref="ProducerMessage.MessageId"/>, because the broker deduplicates them within the topic's
+/// deduplication window.
 /// </remarks>
 public sealed class GoQueueDelayed
 {
@@ -27,73 +29,81 @@ public sealed class GoQueueDelayed
         this.caller = caller;
     }
 
-    /// <summary>Publishes a message that is delivered after a time.</summary>
-    /// <param name="topic">Name of the topic.</param>
+    /// <summary>Publishes a message for delivery after a delay.</summary>
+    /// <param name="topic">The topic name.</param>
     /// <param name="message">The message.</param>
-    /// <param name="delay">Counted by the clock of the server, from when it takes the message.</param>
-    /// <param name="cancellationToken">Stops waiting; the message may be stored all the same.</param>
+    /// <param name="delay">The delay, measured by the server's clock from when it accepts the message.</param>
+    /// <param name="cancellationToken">Cancels the wait. The message may still be stored.</param>
     public async Task<DelayedReport> PublishAsync(string topic, ProducerMessage message, TimeSpan delay, CancellationToken cancellationToken = default) =>
         (await PublishAsync(topic, [message], delay, cancellationToken).ConfigureAwait(false))[0];
 
-    /// <summary>Publishes a message that is delivered at a time; one that has passed means at once.</summary>
-    /// <param name="topic">Name of the topic.</param>
+    /// <summary>Publishes a message for delivery at a given time. A time in the past delivers immediately.</summary>
+    /// <param name="topic">The topic name.</param>
     /// <param name="message">The message.</param>
-    /// <param name="deliverAt">Not before.</param>
-    /// <param name="cancellationToken">Stops waiting; the message may be stored all the same.</param>
+    /// <param name="deliverAt">The earliest delivery time.</param>
+    /// <param name="cancellationToken">Cancels the wait. The message may still be stored.</param>
     public async Task<DelayedReport> PublishAsync(string topic, ProducerMessage message, DateTimeOffset deliverAt, CancellationToken cancellationToken = default) =>
         (await PublishAsync(topic, [message], deliverAt, cancellationToken).ConfigureAwait(false))[0];
 
-    /// <summary>Publishes several messages that are delivered after a time. When the call fails, some of them may be stored.</summary>
-    /// <param name="topic">Name of the topic.</param>
-    /// <param name="messages">1 to 10000. The partition of the first counts for all.</param>
-    /// <param name="delay">Counted by the clock of the server, from when it takes the messages.</param>
-    /// <param name="cancellationToken">Stops waiting; the messages may be stored all the same.</param>
+    /// <summary>Publishes several messages for delivery after a delay. If the call fails, some of them may have been stored.</summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="messages">1 to 10000 messages. The first message's partition applies to all.</param>
+    /// <param name="delay">The delay, measured by the server's clock from when it accepts the messages.</param>
+    /// <param name="cancellationToken">Cancels the wait. The messages may still be stored.</param>
     public Task<IReadOnlyList<DelayedReport>> PublishAsync(string topic, IReadOnlyList<ProducerMessage> messages, TimeSpan delay, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(delay, TimeSpan.Zero);
         return SendAsync(topic, messages, static (message, millis) => message.DelayMs = millis, (long)Math.Ceiling(delay.TotalMilliseconds), cancellationToken);
     }
 
-    /// <summary>Publishes several messages that are delivered at one time. When the call fails, some of them may be stored.</summary>
-    /// <param name="topic">Name of the topic.</param>
-    /// <param name="messages">1 to 10000. The partition of the first counts for all.</param>
-    /// <param name="deliverAt">Not before.</param>
-    /// <param name="cancellationToken">Stops waiting; the messages may be stored all the same.</param>
+    /// <summary>Publishes several messages for delivery at the same time. If the call fails, some of them may have been stored.</summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="messages">1 to 10000 messages. The first message's partition applies to all.</param>
+    /// <param name="deliverAt">The earliest delivery time.</param>
+    /// <param name="cancellationToken">Cancels the wait. The messages may still be stored.</param>
     public Task<IReadOnlyList<DelayedReport>> PublishAsync(string topic, IReadOnlyList<ProducerMessage> messages, DateTimeOffset deliverAt, CancellationToken cancellationToken = default) =>
         SendAsync(topic, messages, static (message, millis) => message.DeliverAtMs = millis, Millis(deliverAt), cancellationToken);
 
-    /// <summary>Publishes several messages, each of which is delivered at a time of its own. When the call fails, some of them may be stored.</summary>
-    /// <param name="topic">Name of the topic.</param>
-    /// <param name="messages">1 to 10000, with the time before which each is not delivered. The partition of the first counts for all.</param>
-    /// <param name="cancellationToken">Stops waiting; the messages may be stored all the same.</param>
+    /// <summary>
+    /// Publishes several messages, each with its own delivery time. If the call fails, some of them may have been stored.
+    /// </summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="messages">1 to 10000 messages with their earliest delivery times. The first message's partition applies to all.</param>
+    /// <param name="cancellationToken">Cancels the wait. The messages may still be stored.</param>
     public Task<IReadOnlyList<DelayedReport>> PublishAsync(string topic, IReadOnlyList<(ProducerMessage Message, DateTimeOffset DeliverAt)> messages, CancellationToken cancellationToken = default) =>
         SendAsync(topic, messages.Select(static one => (one.Message, Millis(one.DeliverAt))), static (message, millis) => message.DeliverAtMs = millis, cancellationToken);
 
-    /// <summary>Publishes a message that takes the place of the one that waits under the same schedule key. Repeating it while it waits does not deliver it twice.</summary>
-    /// <param name="topic">Name of the topic.</param>
-    /// <param name="scheduleKey">A name for the message while it waits: 1 to 249 bytes without /. Messages of one schedule key need one message key, or none.</param>
+    /// <summary>
+    /// Publishes a message that replaces any pending message with the same schedule key. A retry while the message is pending does not
+    /// cause a duplicate.
+    /// </summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="scheduleKey">
+    /// Names the message while it is pending: 1 to 249 bytes, without a slash. Messages with the same schedule key must have the same
+    /// message key, or none.
+    /// </param>
     /// <param name="message">The message.</param>
-    /// <param name="deliverAt">Not before; one that has passed means at once.</param>
-    /// <param name="cancellationToken">Stops waiting; the message may be stored all the same.</param>
+    /// <param name="deliverAt">The earliest delivery time. A time in the past delivers immediately.</param>
+    /// <param name="cancellationToken">Cancels the wait. The message may still be stored.</param>
     public Task<DelayedReport> ReplaceAsync(string topic, string scheduleKey, ProducerMessage message, DateTimeOffset deliverAt, CancellationToken cancellationToken = default) =>
         ReplaceAsync(topic, scheduleKey, message, static (wire, millis) => wire.DeliverAtMs = millis, Millis(deliverAt), cancellationToken);
 
-    /// <summary>The same with a delay.</summary>
-    /// <param name="topic">Name of the topic.</param>
-    /// <param name="scheduleKey">A name for the message while it waits.</param>
+    /// <summary>Publishes a message for delivery after a delay, replacing any pending message with the same schedule key.</summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="scheduleKey">Names the message while it is pending.</param>
     /// <param name="message">The message.</param>
-    /// <param name="delay">Counted by the clock of the server, from when it takes the message.</param>
-    /// <param name="cancellationToken">Stops waiting; the message may be stored all the same.</param>
+    /// <param name="delay">The delay, measured by the server's clock from when it accepts the message.</param>
+    /// <param name="cancellationToken">Cancels the wait. The message may still be stored.</param>
     public Task<DelayedReport> ReplaceAsync(string topic, string scheduleKey, ProducerMessage message, TimeSpan delay, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(delay, TimeSpan.Zero);
         return ReplaceAsync(topic, scheduleKey, message, static (wire, millis) => wire.DelayMs = millis, (long)Math.Ceiling(delay.TotalMilliseconds), cancellationToken);
     }
 
-    /// <summary>The message that waits under a schedule key; null when there is none.</summary>
-    /// <param name="topic">Name of the topic.</param>
-    /// <param name="scheduleKey">As it was published with.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Returns the pending message with a schedule key, or null if there is none.</summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="scheduleKey">The schedule key that the message was published with.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<WaitingMessage?> GetAsync(string topic, string scheduleKey, CancellationToken cancellationToken = default) =>
         GetAsync(topic, new DelayedGetRequest { Topic = topic, ScheduleKey = scheduleKey }, cancellationToken);
 
@@ -110,34 +120,39 @@ public sealed class GoQueueDelayed
         }
     }
 
-    /// <summary>Cancels the message that waits under a schedule key. False when there is none: it was delivered or cancelled, or there never was one.</summary>
-    /// <param name="topic">Name of the topic.</param>
-    /// <param name="scheduleKey">As it was published with.</param>
-    /// <param name="cancellationToken">Stops waiting; the message may be cancelled all the same.</param>
+    /// <summary>
+    /// Cancels the pending message with a schedule key. Returns false if the message was delivered or cancelled, or never existed.
+    /// </summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="scheduleKey">The schedule key that the message was published with.</param>
+    /// <param name="cancellationToken">Cancels the wait. The message may still be cancelled.</param>
     public Task<bool> CancelAsync(string topic, string scheduleKey, CancellationToken cancellationToken = default) =>
         ChangeAsync("Cancel", new DelayedCancelRequest { Topic = topic, ScheduleKey = scheduleKey }, DelayedCancelResponse.Parser, cancellationToken);
 
-    /// <summary>Has the message that waits under a schedule key delivered at another time. False when there is none.</summary>
-    /// <param name="topic">Name of the topic.</param>
-    /// <param name="scheduleKey">As it was published with.</param>
-    /// <param name="deliverAt">Earlier or later than before; one that has passed means at once.</param>
-    /// <param name="cancellationToken">Stops waiting; the message may be moved all the same.</param>
+    /// <summary>Reschedules the pending message with a schedule key. Returns false if there is none.</summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="scheduleKey">The schedule key that the message was published with.</param>
+    /// <param name="deliverAt">The new delivery time, earlier or later. A time in the past delivers immediately.</param>
+    /// <param name="cancellationToken">Cancels the wait. The message may still be rescheduled.</param>
     public Task<bool> MoveAsync(string topic, string scheduleKey, DateTimeOffset deliverAt, CancellationToken cancellationToken = default) =>
         ChangeAsync("Move", new DelayedMoveRequest { Topic = topic, ScheduleKey = scheduleKey, DeliverAtMs = Millis(deliverAt) }, DelayedMoveResponse.Parser, cancellationToken);
 
-    /// <summary>Messages that wait, by the time at which they are due.</summary>
-    /// <param name="topic">Name of the topic.</param>
-    /// <param name="max">At most so many, 0 to 10000.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Lists pending messages, ordered by due time.</summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="max">The maximum number of messages, 0 to 10000.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<WaitingMessage>> ListAsync(string topic, int max = 100, CancellationToken cancellationToken = default)
     {
         DelayedListResponse answer = await CallAsync("List", new DelayedListRequest { Topic = topic, MaxMessages = max }, DelayedListResponse.Parser, cancellationToken).ConfigureAwait(false);
         return [.. answer.Messages.Select(message => new WaitingMessage(topic, message))];
     }
 
-    /// <summary>All messages that wait in a topic, however many there are: partition by partition, by the time at which they are due. What is scheduled meanwhile may be among them or not.</summary>
-    /// <param name="topic">Name of the topic.</param>
-    /// <param name="partitions">How many partitions it has.</param>
+    /// <summary>
+    /// Enumerates all pending messages of a topic, one partition at a time and ordered by due time within each. Messages that are published
+    /// during the enumeration may or may not be included.
+    /// </summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="partitions">The topic's number of partitions.</param>
     /// <param name="cancellationToken">Stops reading.</param>
     public async IAsyncEnumerable<WaitingMessage> ReadAllAsync(string topic, int partitions, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
@@ -156,15 +171,15 @@ public sealed class GoQueueDelayed
         }
     }
 
-    /// <summary>How many messages of a topic wait.</summary>
-    /// <param name="topic">Name of the topic.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Counts the pending messages of a topic.</summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<long> CountAsync(string topic, CancellationToken cancellationToken = default) =>
         (await CallAsync("List", new DelayedListRequest { Topic = topic }, DelayedListResponse.Parser, cancellationToken).ConfigureAwait(false)).Count;
 
-    /// <summary>How many messages of a topic wait and were delivered, and how late.</summary>
-    /// <param name="topic">Name of the topic.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Reports a topic's numbers of pending and delivered messages, and how late deliveries were.</summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<DelayStatistics> DescribeAsync(string topic, CancellationToken cancellationToken = default)
     {
         DelayedDescribeResponse answer = await CallAsync("Describe", new DelayedDescribeRequest { Topic = topic }, DelayedDescribeResponse.Parser, cancellationToken).ConfigureAwait(false);
@@ -172,39 +187,45 @@ public sealed class GoQueueDelayed
             answer.Pending, answer.Delivered, TimeSpan.FromMilliseconds(answer.LatenessP50Ms), TimeSpan.FromMilliseconds(answer.LatenessP99Ms), TimeSpan.FromMilliseconds(answer.LatenessMaxMs));
     }
 
-    /// <summary>The message that waits at a position; null when it does not any more.</summary>
-    /// <param name="topic">Name of the topic.</param>
-    /// <param name="partition">As the answer to its publishing said.</param>
-    /// <param name="offset">As the answer to its publishing said.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Returns the pending message at an offset, or null if it is no longer pending.</summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="partition">The value returned when the message was published.</param>
+    /// <param name="offset">The value returned when the message was published.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<WaitingMessage?> GetAsync(string topic, int partition, long offset, CancellationToken cancellationToken = default) =>
         GetAsync(topic, new DelayedGetRequest { Topic = topic, Partition = partition, Offset = offset }, cancellationToken);
 
-    /// <summary>Cancels a message. False when it does not wait any more: it was delivered, or cancelled long ago.</summary>
-    /// <param name="topic">Name of the topic.</param>
-    /// <param name="partition">As the answer to its publishing said.</param>
-    /// <param name="offset">As the answer to its publishing said.</param>
-    /// <param name="cancellationToken">Stops waiting; the message may be cancelled all the same.</param>
+    /// <summary>Cancels a message. Returns false if it is no longer pending because it was delivered, or was cancelled long ago.</summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="partition">The value returned when the message was published.</param>
+    /// <param name="offset">The value returned when the message was published.</param>
+    /// <param name="cancellationToken">Cancels the wait. The message may still be cancelled.</param>
     public Task<bool> CancelAsync(string topic, int partition, long offset, CancellationToken cancellationToken = default) =>
         ChangeAsync("Cancel", new DelayedCancelRequest { Topic = topic, Partition = partition, Offset = offset }, DelayedCancelResponse.Parser, cancellationToken);
 
-    /// <summary>The same; with a dry run it answers a plan and cancels nothing. Codes: AlreadyDelivered, PreconditionFailed when it would be something else by now than planned.</summary>
-    /// <param name="request">The message, by its position or its schedule key.</param>
-    /// <param name="cancellationToken">Stops waiting; the message may be cancelled all the same.</param>
+    /// <summary>
+    /// Cancels a message. A dry run returns a plan and changes nothing. A request with a plan id applies exactly that plan. Error codes:
+    /// AlreadyDelivered, PreconditionFailed if the plan is out of date.
+    /// </summary>
+    /// <param name="request">The message, identified by partition and offset or by schedule key.</param>
+    /// <param name="cancellationToken">Cancels the wait. The message may still be cancelled.</param>
     public Task<DelayedCancelResponse> CancelAsync(DelayedCancelRequest request, CancellationToken cancellationToken = default) => CallAsync("Cancel", request, DelayedCancelResponse.Parser, cancellationToken);
 
-    /// <summary>Has a message delivered at another time. False when it does not wait any more.</summary>
-    /// <param name="topic">Name of the topic.</param>
-    /// <param name="partition">As the answer to its publishing said.</param>
-    /// <param name="offset">As the answer to its publishing said.</param>
-    /// <param name="deliverAt">Earlier or later than before; one that has passed means at once.</param>
-    /// <param name="cancellationToken">Stops waiting; the message may be moved all the same.</param>
+    /// <summary>Reschedules a message. Returns false if it is no longer pending.</summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="partition">The value returned when the message was published.</param>
+    /// <param name="offset">The value returned when the message was published.</param>
+    /// <param name="deliverAt">The new delivery time, earlier or later. A time in the past delivers immediately.</param>
+    /// <param name="cancellationToken">Cancels the wait. The message may still be rescheduled.</param>
     public Task<bool> MoveAsync(string topic, int partition, long offset, DateTimeOffset deliverAt, CancellationToken cancellationToken = default) =>
         ChangeAsync("Move", new DelayedMoveRequest { Topic = topic, Partition = partition, Offset = offset, DeliverAtMs = Millis(deliverAt) }, DelayedMoveResponse.Parser, cancellationToken);
 
-    /// <summary>The same; with a dry run it answers a plan and moves nothing. Codes: AlreadyDelivered, PreconditionFailed when it would be something else by now than planned.</summary>
-    /// <param name="request">The message, by its position or its schedule key, and its new time.</param>
-    /// <param name="cancellationToken">Stops waiting; the message may be moved all the same.</param>
+    /// <summary>
+    /// Reschedules a message. A dry run returns a plan and changes nothing. A request with a plan id applies exactly that plan. Error
+    /// codes: AlreadyDelivered, PreconditionFailed if the plan is out of date.
+    /// </summary>
+    /// <param name="request">The message, identified by partition and offset or by schedule key, and its new delivery time.</param>
+    /// <param name="cancellationToken">Cancels the wait. The message may still be rescheduled.</param>
     public Task<DelayedMoveResponse> MoveAsync(DelayedMoveRequest request, CancellationToken cancellationToken = default) => CallAsync("Move", request, DelayedMoveResponse.Parser, cancellationToken);
 
     private async Task<DelayedReport> ReplaceAsync(string topic, string scheduleKey, ProducerMessage message, Action<DelayedMessage, long> setTime, long millis, CancellationToken cancellationToken)

@@ -8,8 +8,9 @@ using GoQueue.Core.Records;
 namespace GoQueue.Client;
 
 /// <summary>
-/// Sends messages. Messages are batched per partition, sent over the producer's own connections, and retried until they
-/// are acknowledged or <see cref="ProducerOptions.DeliveryTimeout"/> is over. Make one per process and share it: every member is safe from any thread.
+/// Publishes messages. The producer batches messages per partition, sends the batches over its own connections, and retries them until
+/// they are acknowledged or <see cref="ProducerOptions.DeliveryTimeout"/> expires. Create one producer per process and share it; all
+/// members are thread-safe.
 /// </summary>
 /// <remarks>
 /// A partition stores messages in the order in which they were sent, whatever their priorities, and retries do not change that order.
@@ -40,24 +41,25 @@ public sealed class GoQueueProducer : IAsyncDisposable
         expiry = context.Clock.Time.CreateTimer(static producer => ((GoQueueProducer)producer!).ExpireWaiting(), this, interval, interval);
     }
 
-    /// <summary>Counts and what is held now.</summary>
+    /// <summary>The producer's counters and current buffer usage.</summary>
     public ProducerStatistics Statistics => context.Counters.Snapshot(context.Memory.Used, context.WaitingSends);
 
     internal ProducerContext Context => context;
 
     /// <summary>
-    /// Sends a message; completes when it is acknowledged. Awaiting each message before sending the next gives up batching: send many, then await
-    /// them, or use <see cref="TryEnqueue"/>. Await the result once.
+    /// Sends a message and completes when it is acknowledged. Awaiting each message before sending the next prevents batching. Instead,
+    /// send many messages and then await them, or use <see cref="TryEnqueue"/>. Await the result only once.
     /// </summary>
     /// <param name="topic">An existing topic.</param>
-    /// <param name="message">Copied when accepted; must not change before.</param>
+    /// <param name="message">The message. It is copied when accepted and must not be modified before then.</param>
     /// <param name="cancellationToken">
-    /// Takes the message back while it waits for room or for the topic; once accepted, the message is sent whatever the token says.
+    /// Cancels the send while it waits for buffer space or topic metadata. Once the message is accepted, the token has no effect.
     /// </param>
     /// <exception cref="GoQueueException">
-    /// Codes: UnknownTopic, UnknownPartition, MessageTooLarge, Overloaded (too many calls wait), Timeout (no room within
-    /// <see cref="ProducerOptions.MaxBlock"/>, or not acknowledged within <see cref="ProducerOptions.DeliveryTimeout"/>; the message says whether it may
-    /// be stored), OutOfOrderSequence, and what else the broker answers.
+    /// UnknownTopic, UnknownPartition, MessageTooLarge, Overloaded (too many calls are waiting), OutOfOrderSequence, Timeout, or another
+    /// broker error. Timeout means that no buffer space was available within <see cref="ProducerOptions.MaxBlock"/>, or that no
+    /// acknowledgement arrived within <see cref="ProducerOptions.DeliveryTimeout"/>. The exception text states whether the message may have
+    /// been stored.
     /// </exception>
     /// <exception cref="ObjectDisposedException">The producer was disposed.</exception>
     public ValueTask<DeliveryReport> SendAsync(string topic, in ProducerMessage message, CancellationToken cancellationToken = default) =>
@@ -101,11 +103,11 @@ public sealed class GoQueueProducer : IAsyncDisposable
         return pending;
     }
 
-    /// <summary>Sends messages in this order; completes when all are settled, with one report per message.</summary>
+    /// <summary>Sends messages in the given order and returns one report per message when all have completed.</summary>
     /// <param name="topic">An existing topic.</param>
-    /// <param name="messages">The messages. They need not share a partition.</param>
+    /// <param name="messages">The messages, which may go to different partitions.</param>
     /// <param name="cancellationToken">See <see cref="SendAsync"/>.</param>
-    /// <exception cref="GoQueueException">The first failure. Other messages may be stored.</exception>
+    /// <exception cref="GoQueueException">The first failure. Other messages may have been stored.</exception>
     public async Task<IReadOnlyList<DeliveryReport>> SendBatchAsync(
         string topic, IReadOnlyList<ProducerMessage> messages, CancellationToken cancellationToken = default)
     {
@@ -144,14 +146,15 @@ public sealed class GoQueueProducer : IAsyncDisposable
     }
 
     /// <summary>
-    /// Hands a message over without waiting and without allocating; its outcome comes through <see cref="ProducerOptions.OnDelivery"/>. The way to
-    /// high rates.
+    /// Enqueues a message without waiting or allocating, for high throughput. The result is reported to
+    /// <see cref="ProducerOptions.OnDelivery"/>.
     /// </summary>
     /// <param name="topic">An existing topic. Passing the same string object each time is fastest.</param>
-    /// <param name="message">Copied before this returns.</param>
-    /// <param name="tag">Comes back in <see cref="BatchDelivery.Tags"/>.</param>
+    /// <param name="message">The message, which is copied before the method returns.</param>
+    /// <param name="tag">A value that is returned in <see cref="BatchDelivery.Tags"/>.</param>
     /// <returns>
-    /// False when there is no room now, or the topic is not known yet: await <see cref="EnqueueAsync"/> with the same message instead.
+    /// False if the buffer is full or the topic's metadata is not loaded yet. In that case, await <see cref="EnqueueAsync"/> with the same
+    /// message.
     /// </returns>
     /// <exception cref="GoQueueException">The message cannot be sent: UnknownPartition, MessageTooLarge.</exception>
     /// <exception cref="ObjectDisposedException">The producer was disposed.</exception>
@@ -173,12 +176,16 @@ public sealed class GoQueueProducer : IAsyncDisposable
         return isTaken;
     }
 
-    /// <summary>Hands a message over; completes when it is accepted. Its outcome comes through <see cref="ProducerOptions.OnDelivery"/>.</summary>
+    /// <summary>
+    /// Enqueues a message and completes when the producer accepts it. The result is reported to <see cref="ProducerOptions.OnDelivery"/>.
+    /// </summary>
     /// <param name="topic">An existing topic.</param>
-    /// <param name="message">Copied when accepted; must not change before.</param>
-    /// <param name="tag">Comes back in <see cref="BatchDelivery.Tags"/>.</param>
-    /// <param name="cancellationToken">Takes the message back while it waits.</param>
-    /// <exception cref="GoQueueException">It was not accepted: UnknownTopic, UnknownPartition, MessageTooLarge, Overloaded, Timeout.</exception>
+    /// <param name="message">The message. It is copied when accepted and must not be modified before then.</param>
+    /// <param name="tag">A value that is returned in <see cref="BatchDelivery.Tags"/>.</param>
+    /// <param name="cancellationToken">Cancels the call while it waits for the message to be accepted.</param>
+    /// <exception cref="GoQueueException">
+    /// The message was not accepted: UnknownTopic, UnknownPartition, MessageTooLarge, Overloaded, Timeout.
+    /// </exception>
     /// <exception cref="ObjectDisposedException">The producer was disposed.</exception>
     public ValueTask EnqueueAsync(string topic, in ProducerMessage message, long tag = 0, CancellationToken cancellationToken = default)
     {
@@ -196,10 +203,10 @@ public sealed class GoQueueProducer : IAsyncDisposable
     }
 
     /// <summary>
-    /// Sends everything accepted so far without lingering; completes when all of it is settled. Failures are reported where the messages were sent,
-    /// not here.
+    /// Sends all accepted messages without lingering, and completes when each is acknowledged or has failed. Failures are reported to the
+    /// original send calls or the delivery callback, not by this method.
     /// </summary>
-    /// <param name="cancellationToken">Stops waiting; the messages are still sent.</param>
+    /// <param name="cancellationToken">Cancels the wait. The messages are still sent.</param>
     /// <exception cref="ObjectDisposedException">The producer was disposed.</exception>
     public Task FlushAsync(CancellationToken cancellationToken = default)
     {
@@ -208,8 +215,8 @@ public sealed class GoQueueProducer : IAsyncDisposable
     }
 
     /// <summary>
-    /// Refuses further messages, sends what is there, and closes the connections. What is not settled within
-    /// <see cref="ProducerOptions.CloseTimeout"/> fails.
+    /// Rejects new messages, sends the buffered ones and closes the connections. Messages that do not complete within
+    /// <see cref="ProducerOptions.CloseTimeout"/> fail.
     /// </summary>
     public async ValueTask DisposeAsync()
     {
@@ -295,7 +302,7 @@ public sealed class GoQueueProducer : IAsyncDisposable
         {
             if (routes.Count >= MaxTopics)
             {
-                throw new GoQueueException(ErrorCode.Overloaded, $"this producer has sent to {MaxTopics} topics, its bound; use another producer for '{topic}'");
+                throw new GoQueueException(ErrorCode.Overloaded, $"this producer has reached its limit of {MaxTopics} topics; use another producer for '{topic}'");
             }
 
             route = routes.GetOrAdd(topic, name => new TopicRoute(name, context, NextLoop));
@@ -312,12 +319,12 @@ public sealed class GoQueueProducer : IAsyncDisposable
         cancellationToken.ThrowIfCancellationRequested();
         if (size > context.Memory.Limit)
         {
-            throw new GoQueueException(ErrorCode.MessageTooLarge, $"the message takes {size} bytes, the producer's whole buffer has {context.Memory.Limit}");
+            throw new GoQueueException(ErrorCode.MessageTooLarge, $"the message ({size} bytes) is larger than the producer's buffer ({context.Memory.Limit} bytes)");
         }
 
         if (context.WaitingSends >= context.Options.MaxWaitingSends)
         {
-            throw new GoQueueException(ErrorCode.Overloaded, $"{context.Options.MaxWaitingSends} sends wait already; await earlier ones before sending more");
+            throw new GoQueueException(ErrorCode.Overloaded, $"{context.Options.MaxWaitingSends} sends are already waiting; await earlier ones before sending more");
         }
 
         WaitingSend send = new(message, tag, source, size, context.Clock.Ticks + context.Options.MaxBlock.Ticks);

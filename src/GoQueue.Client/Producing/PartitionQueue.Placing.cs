@@ -4,7 +4,7 @@ namespace GoQueue.Client.Producing;
 internal sealed partial class PartitionQueue
 {
     /// <summary>The topic has more partitions than whoever chose this one knew: the message is to be given to another one, perhaps.</summary>
-    public static readonly GoQueueException Outdated = new(Core.ErrorCode.PreconditionFailed, "partitions were added to the topic meanwhile");
+    public static readonly GoQueueException Outdated = new(Core.ErrorCode.PreconditionFailed, "partitions were added to the topic during the send");
 
     private int knownPartitions; // under the lock
     private int unended;

@@ -110,7 +110,7 @@ internal sealed partial class PartitionQueue
                 fresh.Discard();
                 return new GoQueueException(
                     ErrorCode.MessageTooLarge,
-                    $"the message does not fit a batch of {largest} bytes, which is what topic '{Topic}' takes (key {message.Key?.Length ?? 0} bytes, value {message.Value?.Length ?? 0} bytes)");
+                    $"the message exceeds the maximum batch size of {largest} bytes for topic '{Topic}' (key {message.Key?.Length ?? 0} bytes, value {message.Value?.Length ?? 0} bytes)");
             }
 
             draft = fresh;

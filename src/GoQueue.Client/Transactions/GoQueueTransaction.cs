@@ -11,8 +11,9 @@ using ErrorCode = GoQueue.Core.ErrorCode;
 namespace GoQueue.Client;
 
 /// <summary>
-/// One transaction. Everything done through it takes effect when it is committed, in all partitions, or not at all. Its methods may be called side by side; <see cref="CommitAsync"/> waits for
-/// those under way. When one of them fails, the transaction can only be aborted: do the work again in another one.
+/// A transaction. Its operations take effect atomically across all partitions when it commits. Its methods may be called concurrently, and
+/// <see cref="CommitAsync"/> waits for those in flight. If an operation fails, the transaction can only be aborted; retry the work in a new
+/// transaction.
 /// </summary>
 public sealed class GoQueueTransaction : IAsyncDisposable
 {
@@ -38,20 +39,20 @@ public sealed class GoQueueTransaction : IAsyncDisposable
         this.used = used;
     }
 
-    /// <summary>Names its client.</summary>
+    /// <summary>The transactional id, which identifies the producer.</summary>
     public string TransactionalId => transaction.TransactionalId;
 
-    /// <summary>Stores a message that readers see when the transaction is committed.</summary>
+    /// <summary>Publishes a message that becomes visible to consumers when the transaction commits.</summary>
     /// <param name="topic">An existing topic.</param>
     /// <param name="message">The message.</param>
-    /// <param name="cancellationToken">Stops waiting; the transaction can only be aborted then.</param>
+    /// <param name="cancellationToken">Cancels the wait. The transaction can then only be aborted.</param>
     public async Task<DeliveryReport> PublishAsync(string topic, ProducerMessage message, CancellationToken cancellationToken = default) =>
         (await PublishAsync(topic, [message], cancellationToken).ConfigureAwait(false))[0];
 
-    /// <summary>Stores messages of one topic; many in one call cost little more than one.</summary>
+    /// <summary>Publishes messages to one topic. A call with many messages costs little more than a call with one.</summary>
     /// <param name="topic">An existing topic.</param>
     /// <param name="messages">Each partition stores its messages in this order, whatever their priorities.</param>
-    /// <param name="cancellationToken">Stops waiting; the transaction can only be aborted then.</param>
+    /// <param name="cancellationToken">Cancels the wait. The transaction can then only be aborted.</param>
     public Task<IReadOnlyList<DeliveryReport>> PublishAsync(string topic, IReadOnlyList<ProducerMessage> messages, CancellationToken cancellationToken = default) =>
         messages.Count == 0 ? Task.FromResult<IReadOnlyList<DeliveryReport>>([]) : DoAsync(async () =>
         {
@@ -61,11 +62,14 @@ public sealed class GoQueueTransaction : IAsyncDisposable
             return stored;
         });
 
-    /// <summary>Has a message delivered later, if the transaction is committed; at once when it is committed after that time.</summary>
+    /// <summary>
+    /// Publishes a delayed message if the transaction commits. If the commit happens after the delivery time, the message is delivered
+    /// immediately.
+    /// </summary>
     /// <param name="topic">An existing topic.</param>
     /// <param name="message">The message.</param>
-    /// <param name="deliverAt">Not before.</param>
-    /// <param name="cancellationToken">Stops waiting; the transaction can only be aborted then.</param>
+    /// <param name="deliverAt">The earliest delivery time.</param>
+    /// <param name="cancellationToken">Cancels the wait. The transaction can then only be aborted.</param>
     public Task<DelayedReport> PublishDelayedAsync(string topic, ProducerMessage message, DateTimeOffset deliverAt, CancellationToken cancellationToken = default)
     {
         return DoAsync(async () => (await MessageSpans.SendDelayedAsync(topic, [message], SendAsync).ConfigureAwait(false))[0]);
@@ -91,9 +95,9 @@ public sealed class GoQueueTransaction : IAsyncDisposable
         }
     }
 
-    /// <summary>Cancels a delayed message, if the transaction is committed. Codes: AlreadyDelivered.</summary>
-    /// <param name="delayed">As its publishing was answered.</param>
-    /// <param name="cancellationToken">Stops waiting; the transaction can only be aborted then.</param>
+    /// <summary>Cancels a delayed message if the transaction commits. Error codes: AlreadyDelivered.</summary>
+    /// <param name="delayed">The report returned when the message was published.</param>
+    /// <param name="cancellationToken">Cancels the wait. The transaction can then only be aborted.</param>
     public Task CancelDelayedAsync(DelayedReport delayed, CancellationToken cancellationToken = default)
     {
         DelayedCancelRequest request = new() { Topic = delayed.Topic, Partition = delayed.Partition, Offset = delayed.Offset, Transaction = transaction };
@@ -101,17 +105,18 @@ public sealed class GoQueueTransaction : IAsyncDisposable
     }
 
     /// <summary>
-    /// Acknowledges messages of one group consumer, if the transaction is committed; else the group gets them again. Until then they stay with this consumer, however long that takes.
-    /// Codes: LeaseExpired, UnknownReceipt, FencedMember: somebody else has one of them, so the transaction must not be committed.
+    /// Acknowledges messages of one group consumer if the transaction commits. If it aborts, the messages are redelivered. They stay leased
+    /// to this consumer until the transaction ends, however long that takes. LeaseExpired, UnknownReceipt or FencedMember means that
+    /// another consumer has one of the messages, so the transaction must not be committed.
     /// </summary>
-    /// <param name="messages">At most 10000.</param>
-    /// <param name="cancellationToken">Stops waiting; the transaction can only be aborted then.</param>
+    /// <param name="messages">At most 10000 messages.</param>
+    /// <param name="cancellationToken">Cancels the wait. The transaction can then only be aborted.</param>
     public Task AckAsync(IReadOnlyCollection<GroupMessage> messages, CancellationToken cancellationToken = default) => messages.Count == 0 ? Task.CompletedTask : DoAsync(async () =>
     {
         GroupMessage[] inOrder = [.. messages.OrderBy(static one => one.Lease.TopicId, StringComparer.Ordinal).ThenBy(static one => one.Partition).ThenBy(static one => one.Offset)];
         if (Array.Find(inOrder, static one => !one.Lease.TryClose(one.Offset)) is { } gone)
         {
-            throw new GoQueueException(ErrorCode.UnknownReceipt, $"the message at offset {gone.Offset} of partition {gone.Lease.Partition.Name} was settled before, or its partition went to another member");
+            throw new GoQueueException(ErrorCode.UnknownReceipt, $"the message at offset {gone.Offset} of partition {gone.Lease.Partition.Name} was already settled, or its partition was reassigned");
         }
 
         Array.ForEach(inOrder, message => used.Add(message.Lease.Partition.Name));
@@ -120,12 +125,12 @@ public sealed class GoQueueTransaction : IAsyncDisposable
         return answer.Results.FirstOrDefault(static result => result.Error != 0) is { } refused ? throw Refused((int)refused.Error, refused.Detail) : answer;
     });
 
-    /// <summary>Moves a group without members to an offset, if the transaction is committed.</summary>
-    /// <param name="group">Name of the group.</param>
-    /// <param name="topic">Name of the topic.</param>
-    /// <param name="partition">Number of the partition.</param>
-    /// <param name="offset">The next one to read.</param>
-    /// <param name="cancellationToken">Stops waiting; the transaction can only be aborted then.</param>
+    /// <summary>Commits an offset for a group that has no members, if the transaction commits.</summary>
+    /// <param name="group">The group name.</param>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="partition">The partition number.</param>
+    /// <param name="offset">The next offset to read.</param>
+    /// <param name="cancellationToken">Cancels the wait. The transaction can then only be aborted.</param>
     public Task CommitOffsetAsync(string group, string topic, int partition, long offset, CancellationToken cancellationToken = default)
     {
         GroupsCommitRequest request = new() { Group = group, Transaction = transaction, Offsets = { new CommittedOffset { Topic = topic, Partition = partition, Offset = offset } } };
@@ -133,10 +138,12 @@ public sealed class GoQueueTransaction : IAsyncDisposable
     }
 
     /// <summary>
-    /// Everything takes effect. When something of the transaction failed, it is aborted and that failure thrown. Repeated until it is known how it ended; after OutcomeUnknown or Timeout, ask
-    /// <see cref="GoQueueTransactions.DescribeAsync"/>, or begin again with the same id, which aborts it if it is still open.
+    /// Commits the transaction. If one of its operations failed, this method aborts the transaction and throws that failure. The client
+    /// retries the commit until the outcome is known. After OutcomeUnknown or Timeout, call
+    /// <see cref="GoQueueTransactions.DescribeAsync"/>, or begin a new transaction with the same id, which aborts this one if it is still
+    /// open.
     /// </summary>
-    /// <param name="cancellationToken">Stops waiting; it may be committed all the same.</param>
+    /// <param name="cancellationToken">Cancels the wait. The transaction may still be committed.</param>
     public async Task CommitAsync(CancellationToken cancellationToken = default)
     {
         await Task.WhenAll(Close()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -150,8 +157,8 @@ public sealed class GoQueueTransaction : IAsyncDisposable
         await transactions.EndAsync(transaction, timeoutMillis, used.Kept(), isCommit: true, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Nothing takes effect.</summary>
-    /// <param name="cancellationToken">Stops waiting; it is aborted in any case, by its time-out at the latest.</param>
+    /// <summary>Aborts the transaction. None of its operations takes effect.</summary>
+    /// <param name="cancellationToken">Cancels the wait. The transaction is still aborted, at the latest when it times out.</param>
     public async Task AbortAsync(CancellationToken cancellationToken = default)
     {
         Task[] rest = Close();
@@ -161,7 +168,9 @@ public sealed class GoQueueTransaction : IAsyncDisposable
         await transactions.EndAsync(transaction, timeoutMillis, used.Kept(), isCommit: false, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Aborts the transaction unless it was ended. Never throws: what cannot be aborted now is when its time-out is over.</summary>
+    /// <summary>
+    /// Aborts the transaction unless it has ended. Never throws: if the abort fails, the broker aborts the transaction when it times out.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
         if (!isEnded)
@@ -195,7 +204,7 @@ public sealed class GoQueueTransaction : IAsyncDisposable
         {
             if (isEnded)
             {
-                throw new InvalidOperationException($"transaction {transaction.ProducerId}/{transaction.Epoch} of {TransactionalId} was ended here; begin another one");
+                throw new InvalidOperationException($"transaction {transaction.ProducerId}/{transaction.Epoch} of {TransactionalId} has already ended; begin a new one");
             }
 
             Task<T> running = NoteAsync(work);
