@@ -76,35 +76,51 @@ public sealed class BrokerMetrics : IDisposable
         Quotas = new QuotaMetrics(meters);
         publishedMessages = meter.CreateCounter<long>("goqueue.producer.messages", null, "Messages appended to partitions.");
         publishedBatches = meter.CreateCounter<long>("goqueue.producer.batches", null, "Record batches appended to partitions.");
-        refusals = meter.CreateCounter<long>("goqueue.producer.refusals", null, "Publishes refused, by error code.");
-        duplicates = meter.CreateCounter<long>("goqueue.producer.duplicates", null, "Repeated batches recognised and answered with their first offset.");
-        repeatedMessages = meter.CreateCounter<long>("goqueue.producer.repeated.messages", null, "Messages recognised by their ids as repeats, and answered with their first offset.");
+        refusals = meter.CreateCounter<long>("goqueue.producer.refusals", null, "Rejected publishes, by error code.");
+        duplicates = meter.CreateCounter<long>("goqueue.producer.duplicates", null,
+            "Retried batches that were recognized as duplicates and acknowledged with their original offset.");
+        repeatedMessages = meter.CreateCounter<long>("goqueue.producer.repeated.messages", null,
+            "Messages that were deduplicated by message id and acknowledged with their original offset.");
         appendedBytes = meter.CreateCounter<long>("goqueue.storage.appended.bytes", "By", "Bytes appended to partition logs.");
-        fetchedBytes = meter.CreateCounter<long>("goqueue.storage.fetched.bytes", "By", "Bytes of batches handed to readers.");
+        fetchedBytes = meter.CreateCounter<long>("goqueue.storage.fetched.bytes", "By", "Bytes of batches returned to readers.");
         fetches = meter.CreateCounter<long>("goqueue.storage.fetches", null, "Reads that returned data.");
-        failures = meter.CreateCounter<long>("goqueue.storage.partition.failures", null, "Partitions stopped by a failed disk operation or a broken invariant.");
-        scrubbedBytes = meter.CreateCounter<long>("goqueue.storage.scrubbed.bytes", "By", "Bytes of segments that the scrub read from the disk and found sound.");
-        scrubDamage = meter.CreateCounter<long>("goqueue.storage.scrub.damage", null, "Damaged ranges that the scrub found before anybody read them.");
-        scrubRounds = meter.CreateCounter<long>("goqueue.storage.scrub.rounds", null, "Rounds of the scrub over all partitions that ended; each verifies what was due when it began.");
-        replicatedBytes = meter.CreateCounter<long>("goqueue.replication.appended.bytes", "By", "Bytes appended that a leader sent.");
-        leaderFetches = meter.CreateCounter<long>("goqueue.replication.fetches", null, "Answers that leaders gave to this node's fetches.");
+        failures = meter.CreateCounter<long>("goqueue.storage.partition.failures", null,
+            "Partitions stopped by a disk failure or a violated invariant.");
+        scrubbedBytes = meter.CreateCounter<long>("goqueue.storage.scrubbed.bytes", "By",
+            "Segment bytes that the scrubber has read from disk and verified.");
+        scrubDamage = meter.CreateCounter<long>("goqueue.storage.scrub.damage", null, "Corrupt ranges found by the scrubber.");
+        scrubRounds = meter.CreateCounter<long>("goqueue.storage.scrub.rounds", null,
+            "Completed scrubs of all partitions. Each scrub verifies the segments that were due when it started.");
+        replicatedBytes = meter.CreateCounter<long>("goqueue.replication.appended.bytes", "By",
+            "Replicated bytes that this node appended as a follower.");
+        leaderFetches = meter.CreateCounter<long>("goqueue.replication.fetches", null,
+            "Fetch responses that this node received from leaders.");
         leaderFetchedBytes = meter.CreateCounter<long>("goqueue.replication.fetched.bytes", "By", "Bytes of batches fetched from leaders.");
-        shippedBytes = meter.CreateCounter<long>("goqueue.replication.shipped.bytes", "By", "Bytes of sealed segments taken whole from leaders.");
-        refusedShipments = meter.CreateCounter<long>("goqueue.replication.shipments.refused", null, "Sealed segments that were given up on their way and begun anew.");
-        corruptFetches = meter.CreateCounter<long>("goqueue.replication.corrupt.fetches", null, "Data from a leader that was refused for its checksum or structure.");
-        inSyncShrinks = meter.CreateCounter<long>("goqueue.replication.in.sync.shrinks", null, "Times that replicas left the in-sync set of a partition led here.");
-        inSyncExpands = meter.CreateCounter<long>("goqueue.replication.in.sync.expands", null, "Times that replicas joined the in-sync set of a partition led here.");
-        inSyncProposals = meter.CreateCounter<long>("goqueue.replication.in.sync.proposals", null, "Changes of an in-sync set proposed by this node, by kind and outcome.");
-        truncationsBelowHighWatermark = meter.CreateCounter<long>("goqueue.replication.truncations.below.high.watermark", null, "Logs cut below what was committed here: records lost by an unclean election.");
-        flushSeconds = meter.CreateHistogram("goqueue.storage.flush.duration", "s", "Time one flush of a partition log took.", advice: new InstrumentAdvice<double>
+        shippedBytes = meter.CreateCounter<long>("goqueue.replication.shipped.bytes", "By",
+            "Bytes of sealed segments copied whole from leaders.");
+        refusedShipments = meter.CreateCounter<long>("goqueue.replication.shipments.refused", null,
+            "Copies of sealed segments that were abandoned and restarted.");
+        corruptFetches = meter.CreateCounter<long>("goqueue.replication.corrupt.fetches", null,
+            "Data from a leader that was rejected for a wrong checksum or structure.");
+        inSyncShrinks = meter.CreateCounter<long>("goqueue.replication.in.sync.shrinks", null,
+            "ISR shrinks of the partitions that this node leads.");
+        inSyncExpands = meter.CreateCounter<long>("goqueue.replication.in.sync.expands", null,
+            "ISR expansions of the partitions that this node leads.");
+        inSyncProposals = meter.CreateCounter<long>("goqueue.replication.in.sync.proposals", null,
+            "ISR changes proposed by this node, by kind and outcome.");
+        truncationsBelowHighWatermark = meter.CreateCounter<long>("goqueue.replication.truncations.below.high.watermark", null,
+            "Log truncations that removed committed records after an unclean election.");
+        flushSeconds = meter.CreateHistogram("goqueue.storage.flush.duration", "s",
+            "Duration of one flush (fsync) of a partition log.", advice: new InstrumentAdvice<double>
         {
             HistogramBucketBoundaries = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5],
         });
-        groupBytes = meter.CreateHistogram("goqueue.storage.group", "By", "Bytes written and flushed as one group.", advice: new InstrumentAdvice<long>
+        groupBytes = meter.CreateHistogram("goqueue.storage.group", "By", "Bytes written and flushed in one group commit.", advice: new InstrumentAdvice<long>
         {
             HistogramBucketBoundaries = [1 << 10, 4 << 10, 16 << 10, 64 << 10, 256 << 10, 1 << 20, 4 << 20, 8 << 20, 16 << 20],
         });
-        rebalanceSeconds = meter.CreateHistogram("goqueue.groups.rebalance.duration", "s", "Time until every partition that had to move was with its new member.", advice: new InstrumentAdvice<double>
+        rebalanceSeconds = meter.CreateHistogram("goqueue.groups.rebalance.duration", "s",
+            "Time until every reassigned partition of a group had reached its new owner.", advice: new InstrumentAdvice<double>
         {
             HistogramBucketBoundaries = [0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60],
         });

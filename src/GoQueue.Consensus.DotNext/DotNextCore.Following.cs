@@ -40,7 +40,7 @@ internal sealed partial class DotNextCore
             Task? news = await AskAsync<Task?>(answer => answer.SetResult(Configuration.IsMember(from) ? NewsFor(from, question) : null), token);
             if (news is null)
             {
-                return new Error(ErrorCode.PreconditionFailed, $"node {from} is no member of the metadata quorum yet");
+                return new Error(ErrorCode.PreconditionFailed, $"node {from} is not a member of the metadata quorum yet");
             }
 
             await Task.WhenAny(news, Task.Delay(NewsPatience, environment.Time, token));

@@ -123,7 +123,7 @@ internal sealed partial class DotNextCore
         }
         else
         {
-            answer.TrySetException(new IOException("no room on the disk for entries of the metadata log"));
+            answer.TrySetException(new IOException("not enough disk space for entries of the metadata log"));
         }
     }));
 

@@ -50,7 +50,7 @@ internal sealed partial class DotNextCore
 
         if (configurations[^1].Index > commit)
         {
-            return new Error(ErrorCode.PreconditionFailed, "another change of the quorum's members is under way; repeat when it is decided");
+            return new Error(ErrorCode.PreconditionFailed, "another quorum membership change is in progress; retry when it has completed");
         }
 
         if (changed == Configuration)
@@ -60,11 +60,13 @@ internal sealed partial class DotNextCore
 
         if (commit < termStart)
         {
-            return new Error(ErrorCode.MetadataUnavailable, "the leader has not decided anything in its term yet; repeat");
+            return new Error(ErrorCode.MetadataUnavailable, "the leader has not committed an entry in its term yet; retry");
         }
 
         return change is MembershipChange.Promote promote && ProgressOf(new MemberId(promote.Node, promote.Incarnation)) is { } peer && !IsCaughtUp(peer)
-            ? new Error(ErrorCode.PreconditionFailed, $"node {promote.Node} has the log up to {peer.Match} of {Log.LastIndex}; it votes when it has caught up")
+            ? new Error(ErrorCode.PreconditionFailed,
+                $"node {promote.Node} has replicated the log up to entry {peer.Match} of {Log.LastIndex}; it can become a voter when it "
+                + "has caught up")
             : null;
     }
 
@@ -171,7 +173,7 @@ internal sealed partial class DotNextCore
         }
         catch (Exception failure)
         {
-            Ask(() => throw new IOException("the Raft of DotNext did not take over the members of the quorum", failure));
+            Ask(() => throw new IOException("the DotNext Raft engine did not apply the quorum membership", failure));
         }
     }
 

@@ -103,7 +103,7 @@ internal sealed partial class DotNextCore
     /// <summary>There was no room for it: the leader sends it again.</summary>
     private void OnSnapshotFailed()
     {
-        installing?.Answer.TrySetException(new IOException("no room on the disk for a snapshot of the metadata"));
+        installing?.Answer.TrySetException(new IOException("not enough disk space for a metadata snapshot"));
         installing = null;
     }
 

@@ -94,7 +94,7 @@ internal sealed partial class DotNextCore
         catch (Exception failure)
         {
             // The loop fails as it does with its disk: the node says so, and others take over.
-            Ask(() => throw new IOException("the Raft of DotNext stopped on this node", failure));
+            Ask(() => throw new IOException("the DotNext Raft engine stopped on this node", failure));
         }
 
         await raft.StopAsync(CancellationToken.None);

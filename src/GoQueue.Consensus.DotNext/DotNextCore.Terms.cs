@@ -19,8 +19,9 @@ internal sealed partial class DotNextCore
     public bool HasDecidedInTerm => Role == RaftRole.Leader && commit >= termStart;
 
     public Error? RefusesProposals => Role != RaftRole.Leader
-        ? new Error(ErrorCode.NotController, $"node {Self} does not lead the metadata quorum")
-        : transfer is not null ? new Error(ErrorCode.MetadataUnavailable, "the leadership of the metadata quorum is being handed over; repeat") : null;
+        ? new Error(ErrorCode.NotController, $"node {Self} is not the leader of the metadata quorum")
+        : transfer is not null ? new Error(ErrorCode.MetadataUnavailable,
+            "a leadership transfer of the metadata quorum is in progress; retry") : null;
 
     /// <summary>A new term with this member's vote for itself.</summary>
     public Task<long> BeginCandidacyAsync() => AskAsync<long>(answer =>

@@ -111,7 +111,9 @@ internal sealed class PeerStreams(IPeerTransport? peers, MemberId self, ILogger 
                 QuorumLog.OtherProtocol(logger, message.From, theirs, Version);
             }
 
-            return new Error(ErrorCode.PreconditionFailed, $"{message.From} speaks version {theirs} of the metadata quorum's protocol and {self.Node} version {Version}: run the same GoQueue on both");
+            return new Error(ErrorCode.PreconditionFailed,
+                $"{message.From} uses version {theirs} of the metadata quorum protocol and {self.Node} uses version {Version}: run the "
+                + "same GoQueue version on both");
         }
 
         PieceFlags flags = (PieceFlags)piece.Span[1];

@@ -5,10 +5,14 @@ namespace GoQueue.Consensus.DotNext;
 
 internal static partial class QuorumLog
 {
-    [LoggerMessage(3101, LogLevel.Warning, "Node {Node} runs the built-in engine of the metadata quorum, this one runs DotNext: they cannot elect a leader together. Stop all nodes and convert the data of those that differ (goqueue cluster convert-metadata)")]
+    [LoggerMessage(3101, LogLevel.Warning,
+        "Node {Node} uses the built-in metadata engine and this node uses DotNext, so they cannot elect a leader together. Stop all "
+        + "nodes and convert them to one engine (goqueue cluster convert-metadata)")]
     public static partial void OtherEngine(ILogger logger, NodeId node);
 
-    [LoggerMessage(3102, LogLevel.Warning, "Node {Node} speaks version {Theirs} of the protocol of the metadata quorum, this one version {Ours}: they cannot elect a leader together. Run the same version of GoQueue on both")]
+    [LoggerMessage(3102, LogLevel.Warning,
+        "Node {Node} uses version {Theirs} of the metadata quorum protocol and this node uses version {Ours}, so they cannot elect a "
+        + "leader together. Run the same GoQueue version on both")]
     public static partial void OtherProtocol(ILogger logger, NodeId node, byte theirs, byte ours);
 }
 

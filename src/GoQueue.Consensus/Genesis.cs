@@ -78,7 +78,9 @@ public sealed record Genesis(string ClusterId, IReadOnlyList<QuorumMember> Voter
         byte version = from.ReadByte();
         if (!from.IsBroken && version is not (Version or VersionWithEngine))
         {
-            return new Error(ErrorCode.UnsupportedBatchVersion, $"the genesis has format version {version}, this program knows up to {VersionWithEngine}; start a later goqueue-server");
+            return new Error(ErrorCode.UnsupportedBatchVersion,
+                $"the genesis has format version {version} and this program supports up to {VersionWithEngine}; start a newer "
+                + "goqueue-server");
         }
 
         Genesis read = new(from.ReadName(ClusterName.MaxLength), from.ReadMembers(MaxVoters), from.ReadMembers(MaxMembers))
@@ -92,10 +94,12 @@ public sealed record Genesis(string ClusterId, IReadOnlyList<QuorumMember> Voter
 
         if (version == VersionWithEngine && read.Engine != MetadataEngine.DotNext)
         {
-            return new Error(ErrorCode.UnsupportedBatchVersion, $"the metadata quorum of this cluster is carried by engine {(byte)read.Engine}, which this program does not have; start a later goqueue-server");
+            return new Error(ErrorCode.UnsupportedBatchVersion,
+                $"this cluster uses metadata engine {(byte)read.Engine}, which this program does not support; start a newer "
+                + "goqueue-server");
         }
 
-        return read.Validate() is { } broken ? new Error(ErrorCode.CorruptLog, "the genesis breaks a rule: " + broken.Detail) : read;
+        return read.Validate() is { } broken ? new Error(ErrorCode.CorruptLog, "the genesis is invalid: " + broken.Detail) : read;
     }
 
     public bool Equals(Genesis? other) =>

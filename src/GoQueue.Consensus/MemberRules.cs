@@ -15,7 +15,7 @@ internal static class MemberRules
         string id = member.Node.Value ?? string.Empty;
         if (id.Length is < 1 or > MaxNodeIdLength || !id.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-'))
         {
-            return Invalid($"a node id is 1 to {MaxNodeIdLength} characters of A-Z a-z 0-9 . _ -, not '{id}'");
+            return Invalid($"a node id must have 1 to {MaxNodeIdLength} characters from A-Z a-z 0-9 . _ -, not '{id}'");
         }
 
         if (member.Incarnation == Guid.Empty)

@@ -47,7 +47,7 @@ public sealed partial class RaftMetadataLog
 
         effects.Clear();
         spareInbox.Clear();
-        RefuseOpen(ErrorCode.StorageFailure, "the metadata log stopped after a failure of its disk; restart the node");
+        RefuseOpen(ErrorCode.StorageFailure, "the metadata log stopped after a disk failure; restart the node");
         return true;
     }
 
@@ -58,7 +58,8 @@ public sealed partial class RaftMetadataLog
         {
             if (proposal.Handed > 0)
             {
-                proposal.Refuse(ErrorCode.OutcomeUnknown, "the node stopped while the change was being decided; it may still take effect");
+                proposal.Refuse(ErrorCode.OutcomeUnknown,
+                    "the node stopped while the change was being committed; it may still take effect");
             }
             else
             {
@@ -75,7 +76,7 @@ public sealed partial class RaftMetadataLog
         waiting.Clear();
         EndReads(new Error(code, detail));
         EndAdmin(new Error(code, detail));
-        EndTaken(new Error(ErrorCode.OutcomeUnknown, "the leader of the metadata quorum stopped while it wrote the change"));
+        EndTaken(new Error(ErrorCode.OutcomeUnknown, "the leader of the metadata quorum stopped while writing the change"));
     }
 
     private void Close()

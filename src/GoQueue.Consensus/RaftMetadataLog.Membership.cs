@@ -38,7 +38,7 @@ public sealed partial class RaftMetadataLog
     {
         if (admin.Count >= MaxOpenAdmin)
         {
-            request.Answer.TrySetResult(new Error(ErrorCode.Overloaded, $"{admin.Count} changes of the quorum are waiting, the bound"));
+            request.Answer.TrySetResult(new Error(ErrorCode.Overloaded, $"the limit of {admin.Count} pending quorum changes is reached"));
             return;
         }
 
@@ -110,11 +110,11 @@ public sealed partial class RaftMetadataLog
         }
         else if (core.Configuration.Find(target) is not { } member)
         {
-            request.End(new Error(ErrorCode.UnknownNode, $"node {target} is no member of the metadata quorum"));
+            request.End(new Error(ErrorCode.UnknownNode, $"node {target} is not a member of the metadata quorum"));
         }
         else if (!core.Configuration.IsVoter(MemberId.Of(member)))
         {
-            request.End(new Error(ErrorCode.InvalidArgument, $"node {target} is a learner; it cannot lead"));
+            request.End(new Error(ErrorCode.InvalidArgument, $"node {target} is a learner and cannot become the leader"));
         }
         else
         {
@@ -176,7 +176,8 @@ public sealed partial class RaftMetadataLog
             }
             else if (isGivenUp)
             {
-                request.End(new Error(ErrorCode.Timeout, $"node {target} did not take over the metadata quorum in time; the lead is as it was"));
+                request.End(new Error(ErrorCode.Timeout,
+                    $"node {target} did not become the leader of the metadata quorum in time; the leader is unchanged"));
             }
         }
     }
@@ -186,7 +187,8 @@ public sealed partial class RaftMetadataLog
         foreach (AdminRequest request in admin)
         {
             bool isOpen = request.WasTried || request.State is AdminState.Deciding or AdminState.Forwarded or AdminState.HandingOver;
-            request.End(isOpen ? new Error(ErrorCode.OutcomeUnknown, "the node stopped while the change was being decided; it may still take effect") : error);
+            request.End(isOpen ? new Error(ErrorCode.OutcomeUnknown,
+                "the node stopped while the change was being committed; it may still take effect") : error);
         }
 
         admin.Clear();

@@ -122,7 +122,8 @@ public sealed partial class RaftMetadataLog
 
             if (remoteBatches >= MaxRemoteBatches)
             {
-                return Reply(new Error(ErrorCode.Overloaded, $"{remoteBatches} groups of proposals are waiting at the leader of the metadata quorum, the bound"));
+                return Reply(new Error(ErrorCode.Overloaded,
+                    $"the leader of the metadata quorum has reached the limit of {remoteBatches} pending proposal batches"));
             }
 
             remoteBatches++;

@@ -271,7 +271,7 @@ public sealed partial class RaftMetadataLog
     /// <summary>There was no room for the entries from there on, and nobody was sent any of them.</summary>
     private void RefuseTaken(long from)
     {
-        Error full = new(ErrorCode.DiskFull, "no room on the disk for the change; free space and repeat");
+        Error full = new(ErrorCode.DiskFull, "not enough disk space for the change; free disk space and retry");
         EndTaken(full);
         List<Proposal> failed = [.. pending.Values.Where(proposal => proposal.IsTaken && proposal.Index >= from)];
         foreach (Proposal proposal in failed)
@@ -295,7 +295,9 @@ public sealed partial class RaftMetadataLog
     {
         foreach (Proposal proposal in pending.Values.Where(proposal => state.IsApplied(self.Incarnation, boot, proposal.Sequence)).ToList())
         {
-            Drop(proposal, new Error(ErrorCode.OutcomeUnknown, "the change was decided, but this node took over a snapshot instead of applying it; look at the metadata"));
+            Drop(proposal, new Error(ErrorCode.OutcomeUnknown,
+                "the change was committed, but this node installed a snapshot instead of applying it; read the metadata to see the "
+                + "result"));
         }
 
         waiting = new Queue<Proposal>(pending.Values.Where(proposal => !proposal.IsTaken));
@@ -308,8 +310,10 @@ public sealed partial class RaftMetadataLog
         while (pending.Count > 0 && pending.First().Value is { } oldest && turnTime >= oldest.Deadline)
         {
             Drop(oldest, oldest.Handed > 0
-                ? new Error(ErrorCode.OutcomeUnknown, $"the change was not decided within {options.RequestTimeout.TotalSeconds} s; it may still be")
-                : new Error(ErrorCode.MetadataUnavailable, $"the metadata quorum had no leader for {options.RequestTimeout.TotalSeconds} s; nothing was done"));
+                ? new Error(ErrorCode.OutcomeUnknown,
+                    $"the change was not committed within {options.RequestTimeout.TotalSeconds} s; it may still take effect")
+                : new Error(ErrorCode.MetadataUnavailable,
+                    $"the metadata quorum had no leader for {options.RequestTimeout.TotalSeconds} s; the request had no effect"));
             isExpired = true;
         }
 

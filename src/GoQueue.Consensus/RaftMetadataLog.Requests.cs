@@ -44,7 +44,7 @@ public sealed partial class RaftMetadataLog
     {
         if (openReads >= MaxOpenReads)
         {
-            read.Answer.TrySetResult(new Error(ErrorCode.Overloaded, $"{openReads} reads of the metadata are waiting, the bound"));
+            read.Answer.TrySetResult(new Error(ErrorCode.Overloaded, $"the limit of {openReads} pending metadata reads is reached"));
             return;
         }
 
@@ -177,14 +177,15 @@ public sealed partial class RaftMetadataLog
     private void ExpireRequests()
     {
         ExpireProposals();
-        Error late = new(ErrorCode.MetadataUnavailable, $"the metadata quorum did not answer within {options.RequestTimeout.TotalSeconds} s");
+        Error late = new(ErrorCode.MetadataUnavailable,
+            $"the metadata quorum did not respond within {options.RequestTimeout.TotalSeconds} s");
         EndReadsWhere(read => turnTime >= read.Deadline, late);
         foreach (AdminRequest request in admin)
         {
             if (turnTime >= request.Deadline && request.State != AdminState.Ended)
             {
                 bool isOpen = request.WasTried || request.State is AdminState.Deciding or AdminState.Forwarded;
-                request.End(isOpen ? new Error(ErrorCode.OutcomeUnknown, late.Detail + "; the change may still be decided") : late);
+                request.End(isOpen ? new Error(ErrorCode.OutcomeUnknown, late.Detail + "; the change may still take effect") : late);
             }
         }
 
@@ -255,5 +256,5 @@ public sealed partial class RaftMetadataLog
 
     private static void Sooner(ref TimeSpan due, TimeSpan other) => due = other < due ? other : due;
 
-    private Error NotController() => new(ErrorCode.NotController, $"node {self} does not lead the metadata quorum");
+    private Error NotController() => new(ErrorCode.NotController, $"node {self} is not the leader of the metadata quorum");
 }

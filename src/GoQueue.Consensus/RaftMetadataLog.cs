@@ -131,7 +131,8 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
         Proposal proposal = new(command, encoded.WrittenMemory, Now() + options.RequestTimeout);
         if (proposal.Size > options.MaxGroupBytes)
         {
-            return new Error(ErrorCode.InvalidArgument, $"the command has {encoded.WrittenCount} bytes, more than a group of {options.MaxGroupBytes} holds");
+            return new Error(ErrorCode.InvalidArgument,
+                $"the command has {encoded.WrittenCount} bytes; the limit is {options.MaxGroupBytes}");
         }
 
         return Enqueue(proposal) is { } refused ? refused : await proposal.Answer.UnlessCancelledAsync(cancellationToken);
@@ -184,7 +185,8 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
 
             if (openProposals >= options.MaxQueuedProposals)
             {
-                return new Error(ErrorCode.Overloaded, $"{openProposals} metadata changes are waiting, the bound; repeat after a pause");
+                return new Error(ErrorCode.Overloaded,
+                    $"the limit of {openProposals} pending metadata changes is reached; retry with backoff");
             }
 
             openProposals++;
@@ -210,7 +212,7 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
             return new Error(ErrorCode.ShuttingDown, "the metadata log is closing");
         }
 
-        return isFailed ? new Error(ErrorCode.StorageFailure, "the metadata log stopped after a failure of its disk; restart the node") : null;
+        return isFailed ? new Error(ErrorCode.StorageFailure, "the metadata log stopped after a disk failure; restart the node") : null;
     }
 
     /// <summary>Hands work to the loop. False once it is closed: then nobody does it.</summary>

@@ -12,8 +12,9 @@ internal sealed class KafkaMetrics
     public KafkaMetrics(IMeterFactory meters)
     {
         Meter meter = meters.Create("GoQueue.Kafka");
-        requests = meter.CreateCounter<long>("goqueue.kafka.requests", null, "Requests of Kafka clients that were served, by kind.");
-        refused = meter.CreateCounter<long>("goqueue.kafka.refused.connections", null, "Connections of Kafka clients that were ended for what they sent; the log has the reasons.");
+        requests = meter.CreateCounter<long>("goqueue.kafka.requests", null, "Kafka requests served, by API.");
+        refused = meter.CreateCounter<long>("goqueue.kafka.refused.connections", null,
+            "Kafka connections closed because of an invalid request. The log states the reasons.");
     }
 
     public void Served(Api api) => requests.Add(1, new KeyValuePair<string, object?>("api", api.Name));

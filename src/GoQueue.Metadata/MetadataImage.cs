@@ -134,7 +134,7 @@ public sealed record MetadataImage
 
         return GroupRegistry.SpellingOf(name!) is { } spelling
             ? new Error(ErrorCode.InvalidGroupName, GroupName.OtherCase(name!, spelling))
-            : new Error(ErrorCode.UnknownGroup, $"no group has the name {name}");
+            : new Error(ErrorCode.UnknownGroup, $"group {name} does not exist");
     }
 
     /// <summary>Topics that count for the quota of the tenant whose they are, or of the user or client that made them, and their partitions.</summary>

@@ -19,7 +19,8 @@ public sealed partial class MetadataState
 
             if (change is AccessChange.AddKey { Key: var key } && !Image.Tenants.Contains(key.Tenant))
             {
-                return Refused(ErrorCode.UnknownTenant, $"there is no tenant {key.Tenant}; `goqueue tenant create {key.Tenant}` makes it");
+                return Refused(ErrorCode.UnknownTenant,
+                    $"tenant {key.Tenant} does not exist; create it with `goqueue tenant create {key.Tenant}`");
             }
 
             access = next;
@@ -27,7 +28,9 @@ public sealed partial class MetadataState
 
         if (!command.MayLeaveNoAdmin && Image.Access.HasLastingAdmin && !access.HasLastingAdmin)
         {
-            return Refused(ErrorCode.PreconditionFailed, "nobody would be left with the role admin by a key that does not expire or by a rule; make another admin first, or say that it is meant");
+            return Refused(ErrorCode.PreconditionFailed,
+                "no user would keep the admin role through a non-expiring key or an ACL; create another admin first, or force the "
+                + "change");
         }
 
         if (access != Image.Access)

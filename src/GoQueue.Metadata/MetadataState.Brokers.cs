@@ -14,7 +14,8 @@ public sealed partial class MetadataState
         bool isKnown = Image.TryGetBroker(command.Node, out BrokerImage? before);
         if (!isKnown && Image.BrokerRegistry.Count >= BrokerRegistry.MaxBrokers)
         {
-            return Refused(ErrorCode.PreconditionFailed, $"the cluster has {BrokerRegistry.MaxBrokers} brokers and no room for {command.Node}");
+            return Refused(ErrorCode.PreconditionFailed,
+                $"the cluster has reached the limit of {BrokerRegistry.MaxBrokers} brokers and cannot add {command.Node}");
         }
 
         bool isOtherDisk = isKnown && before!.Incarnation != command.Incarnation;
@@ -22,7 +23,8 @@ public sealed partial class MetadataState
         {
             return Refused(
                 ErrorCode.PreconditionFailed,
-                $"node {command.Node} runs with the data directory {before.Incarnation}; another with {command.Incarnation} may take its name when it is gone");
+                $"node {command.Node} is running with data directory {before.Incarnation}; a node with data directory "
+                    + $"{command.Incarnation} can use its id only after it has stopped");
         }
 
         BrokerImage after = new()
@@ -137,7 +139,7 @@ public sealed partial class MetadataState
     /// </summary>
     private static bool WasFlushedBy(TopicImage topic, BrokerEpoch registered) => topic.FlushedSince >= 0 && topic.FlushedSince < Math.Max(registered.Value, 1);
 
-    private static MetadataOutcome.Refused UnknownNode(NodeId node) => Refused(ErrorCode.UnknownNode, $"no broker {node} is registered");
+    private static MetadataOutcome.Refused UnknownNode(NodeId node) => Refused(ErrorCode.UnknownNode, $"broker {node} is not registered");
 
     private static MetadataOutcome.Refused StaleBroker(BrokerImage broker, BrokerEpoch seen) =>
         Refused(ErrorCode.StaleBrokerEpoch, $"broker {broker.Node} is registered with epoch {broker.Epoch}, the change was for {seen}");

@@ -40,7 +40,7 @@ public sealed partial class MetadataState
     {
         if (!Image.DeletedTopics.TryGet(command.Id, out DeletedTopic? deleted))
         {
-            return Refused(ErrorCode.UnknownTopic, $"no deleted topic has the id {command.Id}: it was restored, or removed for good");
+            return Refused(ErrorCode.UnknownTopic, $"no deleted topic has the id {command.Id}: it was restored or permanently removed");
         }
 
         int partitions = deleted.Topic.Partitions.Count;

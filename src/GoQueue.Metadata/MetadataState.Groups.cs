@@ -18,7 +18,7 @@ public sealed partial class MetadataState
 
         if (groups.SpellingOf(command.Name) is { } spelling)
         {
-            return Refused(ErrorCode.PreconditionFailed, spelling == command.Name ? $"group {spelling} exists" : GroupName.OtherCase(command.Name, spelling));
+            return Refused(ErrorCode.PreconditionFailed, spelling == command.Name ? $"group {spelling} already exists" : GroupName.OtherCase(command.Name, spelling));
         }
 
         if (groups.TryGet(command.Id, out GroupImage? other))
@@ -28,7 +28,9 @@ public sealed partial class MetadataState
 
         if (groups.Count >= GroupRegistry.MaxGroups)
         {
-            return Refused(ErrorCode.PreconditionFailed, $"the cluster has {GroupRegistry.MaxGroups} groups and no room for {command.Name}; delete some");
+            return Refused(ErrorCode.PreconditionFailed,
+                $"the cluster has reached the limit of {GroupRegistry.MaxGroups} groups and cannot create {command.Name}; delete "
+                + "unused groups");
         }
 
         GroupImage group = new()

@@ -78,7 +78,7 @@ public sealed partial class MetadataState
         {
             if (!before.Replicas.Contains(node) && !Image.BrokerRegistry.Contains(node))
             {
-                return new Error(ErrorCode.UnknownNode, $"partition {change.Partition} is placed on {node}, which is not registered");
+                return new Error(ErrorCode.UnknownNode, $"partition {change.Partition} is assigned to {node}, which is not registered");
             }
         }
 
@@ -121,7 +121,7 @@ public sealed partial class MetadataState
 
         return Image.TryGetBroker(leader, out BrokerImage? broker) && broker.MayLead
             ? null
-            : new Error(ErrorCode.PreconditionFailed, $"broker {leader} is not there to lead partition {change.Partition}");
+            : new Error(ErrorCode.PreconditionFailed, $"broker {leader} is not available to lead partition {change.Partition}");
     }
 
     /// <summary>The event alone changes. One that is not kept any more was too long ago; nothing is made up for it.</summary>
@@ -178,7 +178,8 @@ public sealed partial class MetadataState
     {
         if (!partition.Replicas.Contains(member.Node))
         {
-            return new Error(ErrorCode.InvalidArgument, $"{member.Node} is no replica of partition {partition.Index}, whose replicas are {partition.Replicas}");
+            return new Error(ErrorCode.InvalidArgument,
+                $"{member.Node} is not a replica of partition {partition.Index}, whose replicas are {partition.Replicas}");
         }
 
         if (!Image.TryGetBroker(member.Node, out BrokerImage? broker) || broker.Epoch != member.Epoch)
@@ -188,7 +189,8 @@ public sealed partial class MetadataState
 
         return broker.MayJoinInSync || (partition.InSync.Contains(member.Node) && !broker.IsFenced)
             ? null
-            : new Error(ErrorCode.PreconditionFailed, $"broker {member.Node} is fenced or stopping and may not be in sync with partition {partition.Index}");
+            : new Error(ErrorCode.PreconditionFailed,
+                $"broker {member.Node} is fenced or stopping and cannot join the ISR of partition {partition.Index}");
     }
 
     private static Result<PartitionImage> Find(TopicImage topic, TopicPartition id, PartitionEpoch expected, LeaderEpoch? leaderEpoch = null)
@@ -202,8 +204,10 @@ public sealed partial class MetadataState
         if (leaderEpoch is { } led && led != partition.LeaderEpoch)
         {
             return led < partition.LeaderEpoch
-                ? new Error(ErrorCode.FencedLeaderEpoch, $"partition {id} is led in epoch {partition.LeaderEpoch}, the change was for {led}")
-                : new Error(ErrorCode.UnknownLeaderEpoch, $"partition {id} is led in epoch {partition.LeaderEpoch}, the change was for {led}");
+                ? new Error(ErrorCode.FencedLeaderEpoch,
+                    $"partition {id} is at leader epoch {partition.LeaderEpoch}, but the change was for epoch {led}")
+                : new Error(ErrorCode.UnknownLeaderEpoch,
+                    $"partition {id} is at leader epoch {partition.LeaderEpoch}, but the change was for epoch {led}");
         }
 
         return partition.PartitionEpoch == expected

@@ -22,7 +22,8 @@ public sealed partial class MetadataState
 
         if (settings.Count > SettingRegistry.MaxSettings)
         {
-            return Refused(ErrorCode.PreconditionFailed, $"the cluster keeps {SettingRegistry.MaxSettings} settings and has no room for more");
+            return Refused(ErrorCode.PreconditionFailed,
+                $"the cluster has reached the limit of {SettingRegistry.MaxSettings} stored settings");
         }
 
         if (settings != Image.Settings)

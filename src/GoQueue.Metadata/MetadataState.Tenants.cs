@@ -21,18 +21,19 @@ public sealed partial class MetadataState
     {
         if (Image.Tenants.Contains(command.Name))
         {
-            return Refused(ErrorCode.PreconditionFailed, $"there is a tenant {command.Name} already");
+            return Refused(ErrorCode.PreconditionFailed, $"tenant {command.Name} already exists");
         }
 
         if (Image.Tenants.Count >= TenantRegistry.MaxCount)
         {
-            return Refused(ErrorCode.PreconditionFailed, $"the cluster has {TenantRegistry.MaxCount} tenants and takes no more");
+            return Refused(ErrorCode.PreconditionFailed, $"the cluster has reached the limit of {TenantRegistry.MaxCount} tenants");
         }
 
         // Subjects and transactional ids may have a slash of their own.
         if (FindOwned(command.Name) is { } taken)
         {
-            return Refused(ErrorCode.PreconditionFailed, $"{taken} of the default tenant has a name that would be one of tenant {command.Name}; take another name for the tenant");
+            return Refused(ErrorCode.PreconditionFailed,
+                $"{taken} of the default tenant has a name in the namespace of tenant {command.Name}; choose another tenant name");
         }
 
         Image = Image with { Version = version, Tenants = Image.Tenants.With(new TenantImage(command.Name, command.At)) };
@@ -43,12 +44,12 @@ public sealed partial class MetadataState
     {
         if (!Image.Tenants.Contains(command.Name))
         {
-            return Refused(ErrorCode.UnknownTenant, $"there is no tenant {command.Name}");
+            return Refused(ErrorCode.UnknownTenant, $"tenant {command.Name} does not exist");
         }
 
         if (FindOwned(command.Name) is { } left)
         {
-            return Refused(ErrorCode.PreconditionFailed, $"tenant {command.Name} still has {left}; delete what is its own first");
+            return Refused(ErrorCode.PreconditionFailed, $"tenant {command.Name} still has {left}; delete the tenant's resources first");
         }
 
         ForgetDeletedOf(command.Name, version);
@@ -60,13 +61,14 @@ public sealed partial class MetadataState
     {
         if (subject.Kind == QuotaKind.Tenant && !Image.Tenants.Contains(subject.Name))
         {
-            return Refused(ErrorCode.UnknownTenant, $"there is no tenant {subject.Name}");
+            return Refused(ErrorCode.UnknownTenant, $"tenant {subject.Name} does not exist");
         }
 
         QuotaRegistry quotas = Image.Quotas.With(subject, quota);
         if (quotas.Count > QuotaRegistry.MaxCount)
         {
-            return Refused(ErrorCode.PreconditionFailed, $"the cluster has {QuotaRegistry.MaxCount} quotas and takes no more; one for a tenant does the work of many");
+            return Refused(ErrorCode.PreconditionFailed,
+                $"the cluster has reached the limit of {QuotaRegistry.MaxCount} quotas; one tenant quota can replace many");
         }
 
         Image = Image with { Version = version, Quotas = quotas };

@@ -76,7 +76,8 @@ public sealed partial class MetadataState
 
         if (Image.PartitionCount + command.Added.Count > TopicRegistry.MaxPartitions)
         {
-            return Refused(ErrorCode.InvalidPartitionCount, $"{command.Added.Count} more partitions would be more than {TopicRegistry.MaxPartitions} in the cluster");
+            return Refused(ErrorCode.InvalidPartitionCount,
+                $"adding {command.Added.Count} partitions would exceed the cluster limit of {TopicRegistry.MaxPartitions}");
         }
 
         if (RefuseTopics(before.Name, before.Creator, 0, command.Added.Count) is { } exceeded)
@@ -155,7 +156,7 @@ public sealed partial class MetadataState
             {
                 if (Image.BrokerRegistry.Count > 0 && !Image.BrokerRegistry.Contains(node))
                 {
-                    return new Error(ErrorCode.UnknownNode, $"partition {partition.Index} is placed on {node}, which is not registered");
+                    return new Error(ErrorCode.UnknownNode, $"partition {partition.Index} is assigned to {node}, which is not registered");
                 }
             }
         }

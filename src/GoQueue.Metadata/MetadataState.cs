@@ -48,7 +48,8 @@ public sealed partial class MetadataState
 
         if (command.BasedOn is { } seen && seen != Image.Version)
         {
-            return Refused(ErrorCode.PreconditionFailed, $"the metadata has version {Image.Version} by now, and this was decided by version {seen}");
+            return Refused(ErrorCode.PreconditionFailed,
+                $"the metadata is now at version {Image.Version}, but the change was based on version {seen}");
         }
 
         if (Image.Level < FormatLevel.Newest && CommandLevel.Of(command) is var needed && needed > Image.Level && command is not RaiseLevelCommand)

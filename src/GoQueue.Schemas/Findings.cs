@@ -29,7 +29,7 @@ internal sealed class Findings
             IReadOnlyList<string> reasons = compare(findings);
             if (findings.IsExhausted)
             {
-                return ["the schemas nest too deeply, or too many alternatives, to be compared; write them with fewer"];
+                return ["the schemas are nested too deeply or have too many alternatives to be compared; simplify them"];
             }
 
             if (findings.broken.Count == before)

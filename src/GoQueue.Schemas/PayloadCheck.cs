@@ -45,8 +45,8 @@ public sealed class PayloadCheck
     }
 
     internal bool Step() => !HasGivenUp
-        && (--stepsLeft >= 0 || GiveUp("checking it takes too many steps: the schema nests alternatives"))
-        && (RuntimeHelpers.TryEnsureSufficientExecutionStack() || GiveUp("it nests too deeply"));
+        && (--stepsLeft >= 0 || GiveUp("validation takes too many steps because the schema nests alternatives"))
+        && (RuntimeHelpers.TryEnsureSufficientExecutionStack() || GiveUp("the value is nested too deeply"));
 
     /// <summary>Always false.</summary>
     internal bool Fail(string reason)

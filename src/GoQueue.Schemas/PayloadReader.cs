@@ -25,7 +25,7 @@ internal ref struct PayloadReader(ReadOnlySpan<byte> payload, PayloadCheck check
             }
         }
 
-        return Check.Fail("a number is cut short or too long");
+        return Check.Fail("a number is truncated or too long");
     }
 
     /// <summary>With the sign in the lowest bit.</summary>
@@ -41,7 +41,7 @@ internal ref struct PayloadReader(ReadOnlySpan<byte> payload, PayloadCheck check
         if (length < 0 || length > Rest.Length)
         {
             bytes = default;
-            return Check.Fail($"{length} bytes are announced, {Rest.Length} are left");
+            return Check.Fail($"the declared length is {length} bytes, but only {Rest.Length} remain");
         }
 
         bytes = Rest[..(int)length];

@@ -38,7 +38,7 @@ public abstract class SchemaDocument
     {
         try
         {
-            return writer.Type != Type ? [$"data of {writer.Type} may come, {Type} is expected"] : [.. Compare(writer).Distinct().Take(Findings.MaxCount)];
+            return writer.Type != Type ? [$"the writer's schema type is {writer.Type}, but the reader expects {Type}"] : [.. Compare(writer).Distinct().Take(Findings.MaxCount)];
         }
         catch (RegexMatchTimeoutException late)
         {

@@ -16,7 +16,7 @@ public static class SchemaParser
     {
         if (source.Text.Length > MaxTextLength)
         {
-            return new Error(ErrorCode.SchemaTooLarge, $"the schema has {source.Text.Length} characters; at most {MaxTextLength} are taken");
+            return new Error(ErrorCode.SchemaTooLarge, $"the schema has {source.Text.Length} characters; the limit is {MaxTextLength}");
         }
 
         if (source.References.FirstOrDefault(reference => reference.Source.Type != source.Type) is { } other)

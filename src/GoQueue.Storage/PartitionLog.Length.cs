@@ -53,7 +53,8 @@ public sealed partial class PartitionLog
         }
 
         throw new DamagedLogException(
-            $"{directory.Path}/{SegmentName.Of(segment.BaseOffset, SegmentName.Log)}", lost, $"its file was cut to {segment.File.Length} bytes of batches, {segment.Size} were written");
+            $"{directory.Path}/{SegmentName.Of(segment.BaseOffset, SegmentName.Log)}", lost,
+                $"its file was truncated to {segment.File.Length} bytes of batches, but {segment.Size} were written");
     }
 
     /// <summary>The offset of the first batch that is not whole in the file; none when all of them are. Reads the segment up to there.</summary>

@@ -37,7 +37,7 @@ public sealed partial class PartitionLog
             Offset end = EndOffset;
             if (from > end || from < StartOffset)
             {
-                return LogRead.Failed(ErrorCode.OffsetOutOfRange, $"offset {from} is not in {StartOffset} to {end}", from);
+                return LogRead.Failed(ErrorCode.OffsetOutOfRange, $"offset {from} is outside the range {StartOffset} to {end}", from);
             }
 
             Offset limit = Offset.Min(upTo, end);
@@ -73,7 +73,7 @@ public sealed partial class PartitionLog
             Thread.Yield();
         }
 
-        return LogRead.Failed(ErrorCode.OffsetNotAvailable, $"the log changed under every attempt to read offset {from}", from);
+        return LogRead.Failed(ErrorCode.OffsetNotAvailable, $"the log changed during every attempt to read offset {from}", from);
     }
 
     /// <summary>True when a read from there would not touch the disk: the tail holds it, or there is nothing to read. A hint: it may change at once.</summary>
@@ -273,7 +273,7 @@ public sealed partial class PartitionLog
 
     private LogRead Corrupt(Segment segment, Offset from, long position) => LogRead.Failed(
         ErrorCode.CorruptLog,
-        $"offset {from}: damaged bytes at position {position} of {directory.Path}/{SegmentName.Of(segment.BaseOffset, SegmentName.Log)}",
+        $"offset {from}: corrupt data at position {position} of {directory.Path}/{SegmentName.Of(segment.BaseOffset, SegmentName.Log)}",
         from);
 
     /// <summary>Only compaction may leave gaps between batches; anywhere else a gap is damage.</summary>

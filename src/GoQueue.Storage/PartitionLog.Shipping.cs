@@ -43,7 +43,7 @@ public sealed partial class PartitionLog
                 if (!TryChecksum(segment, out checksum))
                 {
                     segment.IsUnfitToShip = true;
-                    return new Error(ErrorCode.CorruptLog, $"the segment at {baseOffset} of {directory.Path} has damaged bytes");
+                    return new Error(ErrorCode.CorruptLog, $"the segment at {baseOffset} of {directory.Path} is corrupt");
                 }
 
                 segment.Checksum = checksum;

@@ -30,7 +30,7 @@ public sealed partial class PartitionLog
             Thread.Yield();
         }
 
-        return new Error(ErrorCode.OffsetNotAvailable, $"the log changed under every attempt to look up time {time}");
+        return new Error(ErrorCode.OffsetNotAvailable, $"the log changed during every attempt to look up time {time}");
     }
 
     private Result<Offset>? FindTime(Segment[] list, UnixMillis time, Offset from, Offset limit)
@@ -86,7 +86,8 @@ public sealed partial class PartitionLog
             {
                 return status == ScanStatus.End && scanner.Position >= segment.Size
                     ? Offset.None
-                    : new Error(ErrorCode.CorruptLog, $"damaged bytes at position {scanner.Position} of segment {segment.BaseOffset} in {directory.Path}");
+                    : new Error(ErrorCode.CorruptLog,
+                        $"corrupt data at position {scanner.Position} of segment {segment.BaseOffset} in {directory.Path}");
             }
 
             RecordBatchHeader header = new(batch);

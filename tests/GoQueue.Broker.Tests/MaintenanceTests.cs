@@ -73,7 +73,7 @@ public sealed class MaintenanceTests
         TopicPartition strict = await broker.CreateAsync("strict", new() { TimestampDifferenceMillis = 3_600_000 });
         PublishReceipt refused = await broker.PublishAsync(strict, Batches.Of("a")); // records of 2023, the clock says 2026
         Assert.Equal(ErrorCode.InvalidArgument, refused.Error.Code);
-        Assert.Contains("the topic takes a difference of 3600000 ms", refused.Error.Detail, StringComparison.Ordinal);
+        Assert.Contains("the topic allows a difference of 3600000 ms", refused.Error.Detail, StringComparison.Ordinal);
 
         TopicPartition dated = await broker.CreateAsync("dated", new() { TimestampType = TimestampType.Append, TimestampDifferenceMillis = 1000 });
         UnixMillis now = UnixMillis.From(broker.Time);

@@ -331,7 +331,7 @@ public sealed class ReplicationTests
         {
             using FetchResult truncated = await ReadAsync("n3", from, null, before.LastEpoch);
             Assert.Equal((ErrorCode.LogTruncated, 1L, oldEpoch), (truncated.Error.Code, truncated.NextOffset.Value, truncated.LastEpoch));
-            Assert.Contains("parts from that history at offset 1", truncated.Error.Detail, StringComparison.Ordinal);
+            Assert.Contains("the log diverges at offset 1", truncated.Error.Detail, StringComparison.Ordinal);
         }
 
         using FetchResult safe = await ReadAsync("n3", 1, null, before.LastEpoch);

@@ -75,7 +75,7 @@ public sealed class TenantTests
         Assert.Null(state.Apply(Create(1, "acme/a", partitions: 3), 10).Error);
         Error refused = state.Apply(Create(2, "acme/b", partitions: 2), 11).Error!.Value;
         Assert.Equal(ErrorCode.QuotaExceeded, refused.Code);
-        Assert.Contains("may have 4 partitions and has 3", refused.Detail, StringComparison.Ordinal);
+        Assert.Contains("has a quota of 4 partitions and uses 3", refused.Detail, StringComparison.Ordinal);
         Assert.Null(state.Apply(Create(2, "acme/b", partitions: 1), 12).Error);
         Assert.Equal(ErrorCode.QuotaExceeded, state.Apply(Create(3, "acme/c", partitions: 1), 13).Error?.Code);
         Assert.Null(state.Apply(Create(3, "acme/a.dlq", partitions: 3), 14).Error); // dead letters always find room
@@ -111,7 +111,7 @@ public sealed class TenantTests
         Assert.Null(state.Apply(Create(1, "acme/a", partitions: 3) with { Creator = creator }, 10).Error);
         Assert.Null(state.Apply(Create(2, "b", partitions: 9) with { Creator = new Creator("bob", "other") }, 11).Error);
         Error refused = state.Apply(Create(3, "c", partitions: 2) with { Creator = creator }, 12).Error!.Value;
-        Assert.Equal((ErrorCode.QuotaExceeded, $"{kind.ToString().ToLowerInvariant()} {name} may have 4 partitions and has 3, so this is more than its quota allows; delete some, or ask an admin for more (goqueue tenant set-quota)"), (refused.Code, refused.Detail));
+        Assert.Equal((ErrorCode.QuotaExceeded, $"{kind.ToString().ToLowerInvariant()} {name} has a quota of 4 partitions and uses 3, so this request exceeds the quota; delete unused resources, or ask an admin to raise the quota (goqueue tenant set-quota)"), (refused.Code, refused.Detail));
         Assert.Null(state.Apply(Create(3, "c", partitions: 1) with { Creator = creator }, 13).Error);
         Assert.Equal(ErrorCode.QuotaExceeded, state.Apply(Create(4, "d", partitions: 1) with { Creator = creator }, 14).Error?.Code);
 

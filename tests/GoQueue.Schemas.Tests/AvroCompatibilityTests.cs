@@ -37,7 +37,7 @@ public sealed class AvroCompatibilityTests
     {
         SchemaDocument before = OfAvro("""{"type":"record","name":"shop.Old","fields":[{"name":"a","type":"int"}]}""");
 
-        Assert.Equal(["/: record shop.Old may come, record shop.New is expected"], OfAvro("""{"type":"record","name":"shop.New","fields":[{"name":"a","type":"int"}]}""").WhyCannotRead(before));
+        Assert.Equal(["/: the writer may write record shop.Old, but the reader expects record shop.New"], OfAvro("""{"type":"record","name":"shop.New","fields":[{"name":"a","type":"int"}]}""").WhyCannotRead(before));
         Assert.Empty(OfAvro("""{"type":"record","name":"shop.New","aliases":["Old"],"fields":[{"name":"b","aliases":["a"],"type":"int"}]}""").WhyCannotRead(before));
     }
 
@@ -47,7 +47,7 @@ public sealed class AvroCompatibilityTests
         const string List = """{"type":"record","name":"L","fields":[{"name":"next","type":["null","L"]},{"name":"value","type":"TYPE"}]}""";
 
         Assert.Empty(OfAvro(List.Replace("TYPE", "long")).WhyCannotRead(OfAvro(List.Replace("TYPE", "int"))));
-        Assert.Equal(["/value/: long may come, int is expected"], OfAvro(List.Replace("TYPE", "int")).WhyCannotRead(OfAvro(List.Replace("TYPE", "long"))));
+        Assert.Equal(["/value/: the writer may write long, but the reader expects int"], OfAvro(List.Replace("TYPE", "int")).WhyCannotRead(OfAvro(List.Replace("TYPE", "long"))));
     }
 
     [Fact]

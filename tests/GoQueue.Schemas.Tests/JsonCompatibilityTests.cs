@@ -81,7 +81,7 @@ public sealed class JsonCompatibilityTests
     [Fact]
     public void Another_type_is_incompatible_both_ways()
     {
-        Assert.Equal(["#/properties/a: string may come, integer is expected"], OfJson("""{"properties":{"a":{"type":"integer"}}}""").WhyCannotRead(OfJson("""{"properties":{"a":{"type":"string"}}}""")));
+        Assert.Equal(["#/properties/a: the writer may write string, but the reader expects integer"], OfJson("""{"properties":{"a":{"type":"integer"}}}""").WhyCannotRead(OfJson("""{"properties":{"a":{"type":"string"}}}""")));
         Assert.NotEmpty(OfJson("""{"type":"string"}""").WhyCannotRead(OfJson("""{"type":"integer"}""")));
     }
 

@@ -84,7 +84,7 @@ public sealed class ClusterMember
         try
         {
             Error? error = await requests.ReportFailureAsync(partition, stopping.Token);
-            Log.ReplicaFailed(environment.Logger, self, partition, error?.ToString() ?? "others go on without it where they can");
+            Log.ReplicaFailed(environment.Logger, self, partition, error?.ToString() ?? "other replicas take over where possible");
         }
         catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)
         {
@@ -173,13 +173,16 @@ public sealed class ClusterMember
     private void Observe()
     {
         BrokerMetrics metrics = environment.Metrics;
-        metrics.Observe("goqueue.cluster.unclean.events", null, "Choices that may have cost acknowledged records, since the cluster was formed.", () => metadata.Image.EventCount);
-        metrics.Observe("goqueue.cluster.brokers", null, "Brokers registered.", () => metadata.Image.Brokers.Count);
-        metrics.Observe("goqueue.cluster.brokers.fenced", null, "Brokers registered that are not there.", () => metadata.Image.Brokers.Count(broker => broker.IsFenced));
-        metrics.Observe("goqueue.cluster.partitions.offline", null, "Partitions that nobody leads.", () => requests.Health().OfflinePartitions);
-        metrics.Observe("goqueue.cluster.partitions.under.min.isr", null, "Partitions with fewer in sync than acks=all needs.", () => requests.Health().UnderMinInSyncPartitions);
-        metrics.Observe("goqueue.cluster.partitions.under.replicated", null, "Partitions with fewer in sync than replicas.", () => requests.Health().UnderReplicatedPartitions);
-        metrics.Observe("goqueue.cluster.partitions.reassigning", null, "Partitions whose replicas are being exchanged.", () => metadata.Image.Reassigning.Count);
-        metrics.Observe("goqueue.cluster.metadata.version", null, "Metadata version applied here.", () => metadata.Image.Version);
+        metrics.Observe("goqueue.cluster.unclean.events", null,
+            "Events since the cluster was formed that may have lost acknowledged records.", () => metadata.Image.EventCount);
+        metrics.Observe("goqueue.cluster.brokers", null, "Registered brokers.", () => metadata.Image.Brokers.Count);
+        metrics.Observe("goqueue.cluster.brokers.fenced", null,
+            "Registered brokers that are fenced (unavailable).", () => metadata.Image.Brokers.Count(broker => broker.IsFenced));
+        metrics.Observe("goqueue.cluster.partitions.offline", null, "Partitions without a leader.", () => requests.Health().OfflinePartitions);
+        metrics.Observe("goqueue.cluster.partitions.under.min.isr", null,
+            "Partitions with fewer in-sync replicas than acks=all requires.", () => requests.Health().UnderMinInSyncPartitions);
+        metrics.Observe("goqueue.cluster.partitions.under.replicated", null, "Partitions with a replica out of sync.", () => requests.Health().UnderReplicatedPartitions);
+        metrics.Observe("goqueue.cluster.partitions.reassigning", null, "Partitions with a reassignment in progress.", () => metadata.Image.Reassigning.Count);
+        metrics.Observe("goqueue.cluster.metadata.version", null, "Metadata version applied on this node.", () => metadata.Image.Version);
     }
 }

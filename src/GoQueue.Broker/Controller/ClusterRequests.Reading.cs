@@ -153,5 +153,5 @@ internal sealed partial class ClusterRequests
         return topics?.FirstOrDefault(name => !image.TryGetTopic(name, out _)) is { } unknown ? UnknownTopic(unknown) : null;
     }
 
-    private static Error UnknownTopic(string name) => new(ErrorCode.UnknownTopic, $"no topic is named '{name}'");
+    private static Error UnknownTopic(string name) => new(ErrorCode.UnknownTopic, $"topic '{name}' does not exist");
 }

@@ -213,7 +213,8 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
 
             if (change is not null && !changes.TryAdd(change.Partition, change))
             {
-                return new Error(ErrorCode.InvalidArgument, $"partition {move.Partition} of topic {move.Topic} is to be moved twice");
+                return new Error(ErrorCode.InvalidArgument,
+                    $"partition {move.Partition} of topic {move.Topic} appears in more than one move");
             }
         }
 

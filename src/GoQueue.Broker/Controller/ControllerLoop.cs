@@ -99,14 +99,15 @@ internal sealed partial class ControllerLoop
         QuorumStatus status = quorum.Status;
         if (!status.IsLeader)
         {
-            return new Error(ErrorCode.NotController, $"{self} does not lead the metadata quorum");
+            return new Error(ErrorCode.NotController, $"{self} is not the leader of the metadata quorum");
         }
 
         MetadataImage image = metadata.Image;
         bool isKnown = image.TryGetBroker(from, out BrokerImage? broker);
         if (image.Version >= beat.Epoch.Value && (!isKnown || broker!.Epoch != beat.Epoch))
         {
-            return new Error(ErrorCode.StaleBrokerEpoch, $"broker {from} is registered with epoch {broker?.Epoch}, it named {beat.Epoch}");
+            return new Error(ErrorCode.StaleBrokerEpoch,
+                $"broker {from} is registered with epoch {broker?.Epoch}, but its heartbeat has epoch {beat.Epoch}");
         }
 
         ClockAnswer clock;

@@ -15,7 +15,8 @@ internal static class CurrentMetadata
         }
 
         Result<long> read = await environment.Quorum.ReadIndexAsync(cancellationToken);
-        return read.IsOk ? null : new Error(ErrorCode.MetadataUnavailable, $"whether what this node knows is current cannot be found out now: {read.Error.Detail}");
+        return read.IsOk ? null : new Error(ErrorCode.MetadataUnavailable,
+            $"this node cannot verify that its metadata is current: {read.Error.Detail}");
     }
 
     /// <summary>The image once it is at least of this version; the newest there is when that takes longer.</summary>

@@ -29,7 +29,8 @@ internal sealed class DelayedRequests(IPartitionRoutes routes, TimeProvider time
         using PooledBytes body = new(0);
         using OperationReply reply = await routes.OperateAsync(partition, ScheduleOrder.Write(body, messages, knownPartitions, ProducerHeader.Encode(author.Name)).In(transaction), CancellationToken.None);
         return reply.Error.Code != ErrorCode.None ? PublishReceipt.Refused(reply.Error.Code, reply.Error.Detail)
-            : ScheduleOrder.ReadReply(reply.Body.Span) ?? PublishReceipt.Refused(ErrorCode.Internal, $"the leader of {partition} answered something else than a receipt");
+            : ScheduleOrder.ReadReply(reply.Body.Span) ?? PublishReceipt.Refused(ErrorCode.Internal,
+                $"the leader of {partition} returned an unexpected response to a publish");
     }
 
     public async ValueTask<Result<WaitingMessages>> ListAsync(TopicImage topic, int maxMessages, CancellationToken cancellationToken)
@@ -72,7 +73,8 @@ internal sealed class DelayedRequests(IPartitionRoutes routes, TimeProvider time
             }
             else if (refused.Code == ErrorCode.None)
             {
-                refused = reply.Error.Code != ErrorCode.None ? reply.Error : new Error(ErrorCode.Internal, $"a leader of topic {topic.Name} answered something else than figures");
+                refused = reply.Error.Code != ErrorCode.None ? reply.Error : new Error(ErrorCode.Internal,
+                    $"a partition leader of topic {topic.Name} returned an unexpected response to a request for statistics");
             }
         }
 
@@ -145,7 +147,7 @@ internal sealed class DelayedRequests(IPartitionRoutes routes, TimeProvider time
 
         return ScheduleQuestion.ReadReply(reply.Body.Span) is (IReadOnlyList<ScheduledMessage> messages, long count) && ((question.Id.IsNone && question.Key.Length == 0) || messages.Count == 1)
             ? new WaitingMessages([.. messages.Select(message => Shown(partition.Partition, message))], count)
-            : new Error(ErrorCode.Internal, $"the leader of {partition} answered something else than scheduled messages");
+            : new Error(ErrorCode.Internal, $"the leader of {partition} returned an unexpected response to a request for delayed messages");
     }
 
     private static WaitingMessage Shown(PartitionIndex partition, in ScheduledMessage message)

@@ -111,11 +111,12 @@ internal sealed record ScheduleView(IReadOnlyList<ScheduledMessage> Messages, lo
 
             return Offset.None;
         }, seen.Limits));
-        return id.IsNone ? new Error(ErrorCode.AlreadyDelivered, $"no message waits under schedule key '{Encoding.UTF8.GetString(scheduleKey.Span)}'") : await FindAsync(partition, readers, id);
+        return id.IsNone ? new Error(ErrorCode.AlreadyDelivered,
+            $"no delayed message is pending with schedule key '{Encoding.UTF8.GetString(scheduleKey.Span)}'") : await FindAsync(partition, readers, id);
     }
 
     public static Error NotWaiting(PartitionLoop partition, Offset id) =>
-        new(ErrorCode.AlreadyDelivered, $"no message waits under offset {id} of partition {partition.Partition.Partition} any more");
+        new(ErrorCode.AlreadyDelivered, $"no delayed message is pending at offset {id} of partition {partition.Partition.Partition}");
 
     private static Task<Result<(PendingEntry[] Entries, PendingKey Delivered, PendingLimits Limits)>> LookAsync(PartitionLoop partition, PendingKey after, PendingKey upTo) =>
         partition.InspectAsync(state => (state.Schedule.Entries.Between(after, upTo), state.Schedule.Delivered, state.Schedule.Entries.FreezeLimits()));

@@ -85,7 +85,7 @@ internal sealed partial class GroupDelivery
     }
 
     public static Error BeyondEnd(PartitionIndex partition, Offset end, Offset position) =>
-        new(ErrorCode.OffsetOutOfRange, $"partition {partition} ends at {end}; position {position} is beyond it");
+        new(ErrorCode.OffsetOutOfRange, $"offset {position} is beyond the end of partition {partition}, which is {end}");
 
     public async ValueTask<OperationReply> DescribeAsync(CancellationToken cancellationToken)
     {
@@ -118,7 +118,8 @@ internal sealed partial class GroupDelivery
 
         if (partition.HighWatermark < folded)
         {
-            return OperationReply.Refused(ErrorCode.OffsetNotAvailable, $"the newest positions in partition {partition.Partition.Partition} are not committed yet");
+            return OperationReply.Refused(ErrorCode.OffsetNotAvailable,
+                $"the latest group offsets in partition {partition.Partition.Partition} are not replicated yet");
         }
 
         UnixMillis oldest = position.Lag > 0 ? await TimeOfAsync(partition, Offset.Max(position.Start, start), cancellationToken) : UnixMillis.None;

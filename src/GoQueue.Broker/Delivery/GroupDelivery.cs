@@ -271,7 +271,8 @@ internal sealed partial class GroupDelivery(GroupId group, GroupLeases leases, I
     }
 
     private Error Fenced(int epoch) =>
-        new(ErrorCode.FencedMember, $"partition {partition.Partition} was assigned in epoch {leases.Epoch}, the caller has it from epoch {epoch}");
+        new(ErrorCode.FencedMember,
+            $"partition {partition.Partition} was reassigned in epoch {leases.Epoch}; the caller's assignment is from epoch {epoch}");
 
     /// <summary>Who waits for messages looks again. Under the gate.</summary>
     private void Wake()

@@ -370,8 +370,11 @@ internal sealed partial class GroupLeases
         }
     }
 
-    private static Error Expired(Offset first) => new(ErrorCode.LeaseExpired, $"the lease of message {first} is over; it is delivered again, or was");
+    private static Error Expired(Offset first) => new(ErrorCode.LeaseExpired,
+        $"the lease of message {first} has expired; the message was or will be redelivered");
 
     private static Error Unknown(Offset first) =>
-        new(ErrorCode.UnknownReceipt, $"message {first} is not leased by this receipt: it is settled already, or the receipt was given out by another leader of the partition");
+        new(ErrorCode.UnknownReceipt,
+            $"message {first} is not leased with this receipt: the message is already settled, or a different partition leader issued "
+            + "the receipt");
 }

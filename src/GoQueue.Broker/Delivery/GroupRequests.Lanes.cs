@@ -16,12 +16,12 @@ internal sealed partial class GroupRequests
         TopicImage? only = null;
         if (topic is not null && !metadata.Image.TryGetTopic(topic, out only))
         {
-            return metadata.Image.ValidateTopicName(topic) ?? new Error(ErrorCode.UnknownTopic, $"there is no topic '{topic}'");
+            return metadata.Image.ValidateTopicName(topic) ?? new Error(ErrorCode.UnknownTopic, $"topic '{topic}' does not exist");
         }
 
         if (group is not null && !metadata.Image.TryGetGroup(group, out _))
         {
-            return new Error(ErrorCode.UnknownGroup, $"there is no group '{group}'");
+            return new Error(ErrorCode.UnknownGroup, $"group '{group}' does not exist");
         }
 
         List<LaneStatistics> found = [];
@@ -42,7 +42,8 @@ internal sealed partial class GroupRequests
         using OperationReply reply = await routes.OperateAsync(partition, LanesReply.Question, cancellationToken);
         return reply.Error.Code == ErrorCode.None && LanesReply.Read(reply.Body.Span) is { } lanes
             ? [.. lanes.Groups.Where(one => IsKnown(one.Group)).Select(one => new LaneStatistics(topic, partition.Partition, NameOf(one.Group), one.Lanes, default))]
-            : [new LaneStatistics(topic, partition.Partition, null, [], reply.Error.Code != ErrorCode.None ? reply.Error : new Error(ErrorCode.Internal, "the leader answered something else than figures"))];
+            : [new LaneStatistics(topic, partition.Partition, null, [], reply.Error.Code != ErrorCode.None ? reply.Error : new Error(ErrorCode.Internal,
+                "the leader returned an unexpected response to a request for statistics"))];
     }
 
     /// <summary>A group that was deleted a moment ago may still have places.</summary>

@@ -15,7 +15,7 @@ internal sealed partial class GroupRequests
     {
         if (!metadata.Image.TryGetTopic(topic, out TopicImage? image))
         {
-            return new Error(ErrorCode.UnknownTopic, $"there is no topic '{topic}'");
+            return new Error(ErrorCode.UnknownTopic, $"topic '{topic}' does not exist");
         }
 
         Result<GroupImage> found = await membership.FindAsync(group, cancellationToken);
@@ -44,7 +44,7 @@ internal sealed partial class GroupRequests
         using OperationReply reply = await routes.OperateAsync(partition, new MessagesQuestion(image.Id, from, upTo).ToOperation(), cancellationToken);
         return reply.Error.Code != ErrorCode.None ? reply.Error
             : MessagesQuestion.ReadReply(reply.Body.Span) is { } messages ? messages
-            : new Error(ErrorCode.Internal, $"the leader of {partition} answered something else than messages");
+            : new Error(ErrorCode.Internal, $"the leader of {partition} returned an unexpected response to a request for messages");
     }
 
     public async ValueTask<Result<long>> CountMessagesAsync(TopicPartition partition, Offset before, CancellationToken cancellationToken)
@@ -81,14 +81,16 @@ internal sealed partial class GroupRequests
     {
         if (planned.Count == 0 || planned.DistinctBy(static change => change.Partition).Count() != planned.Count)
         {
-            return new Error(ErrorCode.InvalidArgument, "a plan has every partition once, and one at least: send what the dry run answered");
+            return new Error(ErrorCode.InvalidArgument,
+                "a plan must list at least one partition, and each partition only once: send the result of the dry run");
         }
 
         foreach (PositionChange change in planned)
         {
             if (change.Partition.Value >= topic.Partitions.Count)
             {
-                return new Error(ErrorCode.UnknownPartition, $"topic {topic.Name} has partitions 0 to {topic.Partitions.Count - 1}, there is no {change.Partition}");
+                return new Error(ErrorCode.UnknownPartition,
+                    $"topic {topic.Name} has partitions 0 to {topic.Partitions.Count - 1}; partition {change.Partition} does not exist");
             }
 
             TopicPartition partition = new(topic.Id, change.Partition);
@@ -99,12 +101,15 @@ internal sealed partial class GroupRequests
 
             if (now.Committed != change.From)
             {
-                return new Error(ErrorCode.PreconditionFailed, $"group {group.Name} stands at {now.Committed} in partition {change.Partition} by now, not at {change.From}: nothing was moved; look at a new plan");
+                return new Error(ErrorCode.PreconditionFailed,
+                    $"the committed offset of group {group.Name} in partition {change.Partition} is now {now.Committed}, not "
+                    + $"{change.From}: no offsets were changed; repeat the dry run");
             }
 
             if (!(await TargetAsync(new ResetTarget.ToOffset(change.To), partition, now, cancellationToken)).TryGet(out _, out refused))
             {
-                return refused.Code == ErrorCode.OffsetOutOfRange ? new Error(ErrorCode.PreconditionFailed, $"{refused.Detail} by now: nothing was moved; look at a new plan") : refused;
+                return refused.Code == ErrorCode.OffsetOutOfRange ? new Error(ErrorCode.PreconditionFailed,
+                    $"{refused.Detail}: no offsets were changed; repeat the dry run") : refused;
             }
         }
 

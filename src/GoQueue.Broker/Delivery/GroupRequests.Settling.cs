@@ -24,7 +24,8 @@ internal sealed partial class GroupRequests
         {
             if (request.Receipts[i] is not { } receipt)
             {
-                outcomes[i] = new SettleOutcome(new Error(ErrorCode.UnknownReceipt, "this is no receipt: give back what the poll said, unchanged"), UnixMillis.None);
+                outcomes[i] = new SettleOutcome(new Error(ErrorCode.UnknownReceipt,
+                    "the receipt is malformed: send the receipt from the poll response unchanged"), UnixMillis.None);
                 continue;
             }
 
@@ -56,8 +57,10 @@ internal sealed partial class GroupRequests
     /// <summary>A receipt may name a topic that is deleted, or a partition that never was: then it is none.</summary>
     private static Error WhyNot(Error error, TopicPartition partition) => error.Code switch
     {
-        ErrorCode.None => new Error(ErrorCode.Internal, $"the leader of {partition} answered something else than outcomes"),
-        ErrorCode.UnknownTopic or ErrorCode.UnknownPartition or ErrorCode.UnknownGroup => new Error(ErrorCode.UnknownReceipt, $"the receipt names messages that this group never got: {error.Detail}"),
+        ErrorCode.None => new Error(ErrorCode.Internal,
+            $"the leader of {partition} returned an unexpected response to a request to settle messages"),
+        ErrorCode.UnknownTopic or ErrorCode.UnknownPartition or ErrorCode.UnknownGroup => new Error(ErrorCode.UnknownReceipt,
+            $"the receipt refers to messages that were never delivered to this group: {error.Detail}"),
         _ => error,
     };
 }

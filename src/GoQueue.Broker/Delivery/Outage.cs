@@ -12,7 +12,8 @@ internal sealed class Outage
     public const int Threshold = 1000;
 
     /// <summary>Why a message is not among the dead letters yet.</summary>
-    public static readonly Error Refusal = new(ErrorCode.Overloaded, "everything fails: messages are kept back from the dead letters until one is acknowledged");
+    public static readonly Error Refusal = new(ErrorCode.Overloaded,
+        "every delivery is failing: dead-lettering is suspended until a message is acknowledged");
 
     private int ended;
 

@@ -48,7 +48,7 @@ internal sealed class ForwardedRequests
         int size = call.Payload.Length - head;
         if (!underWay.TryEnter(size))
         {
-            return new Error(ErrorCode.Overloaded, "too much is under way for other nodes already (forwarding.max-bytes)");
+            return new Error(ErrorCode.Overloaded, "too many bytes forwarded by other nodes are in flight (forwarding.max-bytes)");
         }
 
         using Activity? activity = Continue(message);

@@ -17,12 +17,17 @@ internal sealed class ForwardingMetrics : IDisposable
     public ForwardingMetrics(IMeterFactory meters)
     {
         meter = meters.Create("GoQueue.Forwarding");
-        forwarded = meter.CreateCounter<long>("goqueue.forwarding.requests", null, "Requests passed on to the leader of their partition, by kind and outcome.");
-        bytes = meter.CreateCounter<long>("goqueue.forwarding.bytes", "By", "Bytes of batches passed on to leaders and fetched from them for clients.");
-        repeated = meter.CreateCounter<long>("goqueue.forwarding.retries", null, "Requests that were not handled where they went first and went elsewhere.");
-        handled = meter.CreateCounter<long>("goqueue.forwarding.handled", null, "Requests of other nodes answered here, by kind and outcome.");
-        active = meter.CreateUpDownCounter<long>("goqueue.forwarding.requests.active", null, "Requests that wait for another node.");
-        duration = meter.CreateHistogram("goqueue.forwarding.request.duration", "s", "Time until the other node had answered, long polls included.", advice: new InstrumentAdvice<double>
+        forwarded = meter.CreateCounter<long>("goqueue.forwarding.requests", null,
+            "Requests forwarded to a partition's leader, by kind and outcome.");
+        bytes = meter.CreateCounter<long>("goqueue.forwarding.bytes", "By",
+            "Bytes of batches forwarded to leaders or fetched from leaders for clients.");
+        repeated = meter.CreateCounter<long>("goqueue.forwarding.retries", null,
+            "Forwarded requests that were not handled and were retried on another node.");
+        handled = meter.CreateCounter<long>("goqueue.forwarding.handled", null,
+            "Forwarded requests that this node handled for other nodes, by kind and outcome.");
+        active = meter.CreateUpDownCounter<long>("goqueue.forwarding.requests.active", null, "Forwarded requests in flight.");
+        duration = meter.CreateHistogram("goqueue.forwarding.request.duration", "s",
+            "Duration of forwarded requests, including long polls.", advice: new InstrumentAdvice<double>
         {
             HistogramBucketBoundaries = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30],
         });

@@ -29,7 +29,8 @@ internal sealed class LeaderCalls(IPeerTransport peers, ForwardingOptions option
         {
             // No answer in time says nothing about what became of the batch.
             return error.Code == ErrorCode.Timeout
-                ? PublishReceipt.Refused(ErrorCode.OutcomeUnknown, $"node {leader} did not answer within {options.Timeout.TotalSeconds} s: the batch may or may not be stored")
+                ? PublishReceipt.Refused(ErrorCode.OutcomeUnknown,
+                    $"node {leader} did not respond within {options.Timeout.TotalSeconds} s: the batch may or may not be stored")
                 : PublishReceipt.Refused(error.Code, error.Detail);
         }
 
@@ -113,7 +114,7 @@ internal sealed class LeaderCalls(IPeerTransport peers, ForwardingOptions option
         Result<SharedBuffer> answer = await CallAsync(leader, message, PeerMessageKind.ForwardedFetch, PeerChannel.Bulk, payload, (operation.Timeout ?? options.Timeout) + operation.MaxWait, cancellationToken);
         if (!answer.TryGet(out SharedBuffer? reply, out Error error))
         {
-            return OperationReply.Refused(error.Code == ErrorCode.Timeout ? new Error(ErrorCode.OutcomeUnknown, $"node {leader} did not answer in time") : error);
+            return OperationReply.Refused(error.Code == ErrorCode.Timeout ? new Error(ErrorCode.OutcomeUnknown, $"node {leader} did not respond in time") : error);
         }
 
         using (reply)

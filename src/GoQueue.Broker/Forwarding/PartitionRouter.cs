@@ -174,12 +174,16 @@ internal sealed class PartitionRouter(
                 bool isHere = !isKnown || partition!.Leader == self; // what nobody knows is refused here, in the broker's words
                 if (!isHere && !isCounted && !(isCounted = underWay.TryEnter(size)))
                 {
-                    return refuse(new Error(ErrorCode.Overloaded, $"{options.MaxRequests} requests or {options.MaxBytes} bytes wait for other nodes already (forwarding.*)"));
+                    return refuse(new Error(ErrorCode.Overloaded,
+                        $"the limit of {options.MaxRequests} forwarded requests or {options.MaxBytes} forwarded bytes in flight is "
+                        + "reached (forwarding.*)"));
                 }
 
                 T result = isHere ? await serve()
                     : partition!.Leader is { } leader ? await ask(leader, image.Version)
-                    : refuse(new Error(ErrorCode.NotLeader, $"partition {id.Partition} has no leader now: none of its replicas {partition.Replicas} that hold every committed record is there"));
+                    : refuse(new Error(ErrorCode.NotLeader,
+                        $"partition {id.Partition} has no leader: none of its replicas {partition.Replicas} is both available and "
+                        + "known to have every committed record"));
                 if (!isKnown || !MayChange(errorOf(result).Code, isHere, mayRepeatUnknown) || time.GetElapsedTime(started) >= (leaderWait ?? options.LeaderWait)
                     || (!isCounted && !(isCounted = underWay.TryEnter(size))))
                 {

@@ -138,12 +138,16 @@ internal sealed class AssignmentRound(GroupId group)
         RoundStep.Offer[] all = [.. offers.Where(one => one.Key != member).Select(static one => one.Value), offer];
         if (all[0].Family != offer.Family || Common(all).Count == 0)
         {
-            return new Error(ErrorCode.GroupTypeMismatch, $"member {IdOf(member)} offers no protocol that all others have; those are of the type '{all[0].Family}'");
+            return new Error(ErrorCode.GroupTypeMismatch,
+                $"member {IdOf(member)} supports no protocol that all other members support; the protocol type of the group is "
+                + $"'{all[0].Family}'");
         }
 
         if (all.Length > RoundStep.MaxParts || all.Sum(static one => one.Protocols.Sum(static part => (long)part.Bytes)) > RoundStep.MaxBytes)
         {
-            return new Error(ErrorCode.MessageTooLarge, $"a group whose members assign has {RoundStep.MaxParts} of them at most, which offer {RoundStep.MaxBytes} bytes together");
+            return new Error(ErrorCode.MessageTooLarge,
+                $"a group with client-side assignment is limited to {RoundStep.MaxParts} members and {RoundStep.MaxBytes} bytes of "
+                + "protocol metadata in total");
         }
 
         Restart();

@@ -127,7 +127,9 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
 
         if (beat.Epoch > Image.Epoch)
         {
-            return new Error(ErrorCode.FencedMember, $"member {new MemberId(Image.Id, beat.Member)} names epoch {beat.Epoch}, group {Image.Name} has only come to {Image.Epoch}; join again");
+            return new Error(ErrorCode.FencedMember,
+                $"member {new MemberId(Image.Id, beat.Member)} sent epoch {beat.Epoch}, but group {Image.Name} is at epoch "
+                + $"{Image.Epoch}; join again");
         }
 
         Session session = sessions[beat.Member];
@@ -346,7 +348,9 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
         join.Complete(answer);
     }
 
-    private Error AssignedOtherwise() => new(ErrorCode.GroupTypeMismatch, $"in group {Image.Name} {(Image.IsAssignedByMembers ? "the members assign" : "the broker assigns")}; stop its members first, or use another name");
+    private Error AssignedOtherwise() => new(ErrorCode.GroupTypeMismatch,
+        $"in group {Image.Name} {(Image.IsAssignedByMembers ? "the members assign partitions" : "the broker assigns partitions")}; "
+        + "stop its members first, or use another group name");
 
     /// <summary>Whether a member with an instance id has made room for its successor.</summary>
     private bool IsGone(MemberImage member, TimeSpan time) =>
@@ -358,9 +362,13 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
     {
         MemberImage? rival = join.Member.InstanceId is { } instance && Image.TryGetInstance(instance, out MemberImage? other) && other.JoinId != join.Member.JoinId ? other : null;
         return join.Cancelled.IsCancellationRequested || time - join.Arrived >= options.CoordinatorWait
-                ? new Error(ErrorCode.MetadataUnavailable, $"joining group {Image.Name} was not decided within {options.CoordinatorWait.TotalSeconds:0.#} s; nothing was done")
+                ? new Error(ErrorCode.MetadataUnavailable,
+                    $"the request to join group {Image.Name} timed out after {options.CoordinatorWait.TotalSeconds:0.#} s and had no "
+                    + "effect")
             : rival is not null && sessions.TryGetValue(rival.Id.Number, out Session? session) && session.Heard > join.Arrived && !session.HasLeft
-                ? new Error(ErrorCode.DuplicateInstance, $"member {rival.Id} of group {Image.Name} at {rival.ClientHost} has the instance id {rival.InstanceId} and is alive; stop it or use another id")
+                ? new Error(ErrorCode.DuplicateInstance,
+                    $"active member {rival.Id} of group {Image.Name} at {rival.ClientHost} already uses the instance id "
+                    + $"{rival.InstanceId}; stop that member or use another id")
             : default;
     }
 }

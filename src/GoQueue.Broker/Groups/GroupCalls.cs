@@ -59,13 +59,13 @@ internal sealed class GroupCalls
     {
         if (environment.Peers is not { } peers)
         {
-            return new Error(ErrorCode.Unreachable, $"{self} has no links, and {coordinator} coordinates the group");
+            return new Error(ErrorCode.Unreachable, $"{self} has no peer connections, and the group's coordinator is {coordinator}");
         }
 
         if (Interlocked.Increment(ref waiting) > options.MaxWaiting)
         {
             Interlocked.Decrement(ref waiting);
-            return new Error(ErrorCode.Overloaded, $"{options.MaxWaiting} requests wait for the coordinators of their groups already");
+            return new Error(ErrorCode.Overloaded, $"the limit of {options.MaxWaiting} requests waiting for group coordinators is reached");
         }
 
         try

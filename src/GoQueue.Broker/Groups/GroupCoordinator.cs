@@ -289,7 +289,7 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
             group.Failed(proposal);
             if (groups.GetValueOrDefault(group.Image.Id) != group)
             {
-                group.Close(new Error(ErrorCode.NotLeader, $"{self} does not coordinate group {group.Image.Name} any more"));
+                group.Close(new Error(ErrorCode.NotLeader, $"{self} is no longer the coordinator of group {group.Image.Name}"));
             }
         }
 
@@ -312,7 +312,7 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
 
         if (coordinators.Of(image, group.Name) is { } other && other != self)
         {
-            return new Error(ErrorCode.NotLeader, $"{self} does not coordinate group {group.Name}, {other} does");
+            return new Error(ErrorCode.NotLeader, $"the coordinator of group {group.Name} is {other}, not {self}");
         }
 
         if (!groups.TryGetValue(id, out CoordinatedGroup? here))
@@ -353,7 +353,7 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
     private void Drop(CoordinatedGroup group)
     {
         groups.Remove(group.Image.Id);
-        group.Close(new Error(ErrorCode.NotLeader, $"{self} does not coordinate group {group.Image.Name} any more"));
+        group.Close(new Error(ErrorCode.NotLeader, $"{self} is no longer the coordinator of group {group.Image.Name}"));
     }
 
     private void RenewSessions()
@@ -373,7 +373,7 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
         {
             foreach (CoordinatedGroup group in groups.Values)
             {
-                group.Close(new Error(ErrorCode.ShuttingDown, $"{self} stops; nothing was done"));
+                group.Close(new Error(ErrorCode.ShuttingDown, $"{self} is shutting down; the request had no effect"));
             }
 
             groups.Clear();

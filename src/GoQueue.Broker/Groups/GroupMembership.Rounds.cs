@@ -23,7 +23,8 @@ public sealed partial class GroupMembership
         }
 
         await metadata.ReachAsync(answer.MetadataVersion, options.CoordinatorWait, environment.Time, cancellationToken); // so that its commits here find it the owner
-        return answer.News is { } news ? news : new Error(ErrorCode.Internal, $"the coordinator of group {group} answered something else than a round");
+        return answer.News is { } news ? news : new Error(ErrorCode.Internal,
+            $"the coordinator of group {group} returned an unexpected response to a rebalance request");
     }
 
     private static Error? Refuse(RoundStep step)
@@ -35,9 +36,12 @@ public sealed partial class GroupMembership
             _ => (string.Empty, []),
         };
         return !parts.Select(static part => part.Name).Append(family).All(static name => name.Length <= RoundStep.MaxNameLength && Ascii.IsValid(name))
-                ? new Error(ErrorCode.GroupTypeMismatch, $"protocols and members have names of up to {RoundStep.MaxNameLength} ASCII characters")
+                ? new Error(ErrorCode.GroupTypeMismatch,
+                    $"protocol and member names are limited to {RoundStep.MaxNameLength} ASCII characters")
             : parts.Count > RoundStep.MaxParts || parts.Sum(static part => (long)part.Partitions.Count) > RoundStep.MaxParts || parts.Sum(static part => (long)part.Bytes) > RoundStep.MaxBytes
-                ? new Error(ErrorCode.MessageTooLarge, $"an offer or an assignment has {RoundStep.MaxBytes} bytes, and {RoundStep.MaxParts} members and partitions at most")
+                ? new Error(ErrorCode.MessageTooLarge,
+                    $"protocol metadata and assignments are limited to {RoundStep.MaxBytes} bytes and {RoundStep.MaxParts} members and "
+                    + "partitions")
             : null;
     }
 }

@@ -76,12 +76,12 @@ public sealed partial class GroupMembership
 
         if (request.JoinId is { Length: 0 or > JoinId.MaxLength })
         {
-            return new Error(ErrorCode.InvalidArgument, $"the id to join with has 1 to {JoinId.MaxLength} characters, not {request.JoinId.Length}");
+            return new Error(ErrorCode.InvalidArgument, $"the join id must have 1 to {JoinId.MaxLength} characters, not {request.JoinId.Length}");
         }
 
         if (request.Topics.Count == 0 != request.IsAssignedByMembers)
         {
-            return new Error(ErrorCode.InvalidArgument, $"a member reads 1 to {MemberImage.MaxTopics} topics, not {request.Topics.Count}");
+            return new Error(ErrorCode.InvalidArgument, $"a member must subscribe to 1 to {MemberImage.MaxTopics} topics, not {request.Topics.Count}");
         }
 
         MemberImage member = new()
@@ -112,7 +112,7 @@ public sealed partial class GroupMembership
         MetadataImage image = await metadata.ReachAsync(answer.MetadataVersion, options.CoordinatorWait, environment.Time, cancellationToken);
         return image.TryGetGroup(group.Id, out GroupImage? joined) && joined.TryGetMember(answer.Member, out _)
             ? new Membership(new MemberId(group.Id, answer.Member).ToString(), joined.Epoch, IntervalOf(member.SessionTimeout), joined.PartitionsOf(answer.Member).Assigned)
-            : new Error(ErrorCode.MetadataUnavailable, $"this node has not heard yet that the member joined group {group.Name}; join again");
+            : new Error(ErrorCode.MetadataUnavailable, $"this node has not yet learned that the member joined group {group.Name}; join again");
     }
 
     /// <summary>Codes: InvalidGroupName, UnknownGroup, UnknownMember, FencedMember, MetadataUnavailable.</summary>
@@ -248,7 +248,7 @@ public sealed partial class GroupMembership
     public async ValueTask<Error> ConfirmOwnersAsync(GroupImage before, IEnumerable<TopicPartition> partitions, CancellationToken cancellationToken) =>
         await environment.CatchUpAsync(cancellationToken) is { } unsure ? unsure
         : metadata.Image.TryGetGroup(before.Id, out GroupImage? now) && partitions.All(partition => now.OwnerOf(partition).Member == before.OwnerOf(partition).Member) ? default
-        : new Error(ErrorCode.FencedMember, $"a partition of group {before.Name} has gone to another member meanwhile");
+        : new Error(ErrorCode.FencedMember, $"a partition of group {before.Name} was concurrently reassigned to another member");
 
     /// <summary>None when done. Codes: InvalidGroupName, UnknownGroup, MetadataUnavailable.</summary>
     public async ValueTask<Error> PauseAsync(string name, bool isPaused, CancellationToken cancellationToken)
@@ -315,9 +315,9 @@ public sealed partial class GroupMembership
     private static Error? Refuse(GroupImage group, GroupType type, Assignor assignor, GroupOrder? order)
     {
         string? wrong = group.Type != type ? $"is {group.Type}, not {type}; use its type or another name"
-            : assignor == Assignor.Single && group.Assignor != Assignor.Single ? $"gives partitions to all of its members ({group.Assignor}), not everything to one; that is settled when a group is made"
-            : order == GroupOrder.Key && group.Order != GroupOrder.Key ? "does not keep the order of keys; that is settled when a group is made"
-            : order == GroupOrder.None && group.Order != GroupOrder.None ? "keeps the order of keys, and the request says that it does not; that is settled when a group is made"
+            : assignor == Assignor.Single && group.Assignor != Assignor.Single ? $"distributes partitions among all members ({group.Assignor}) and has no single active consumer; the assignor is fixed when a group is created"
+            : order == GroupOrder.Key && group.Order != GroupOrder.Key ? "does not use key ordering; the ordering is fixed when a group is created"
+            : order == GroupOrder.None && group.Order != GroupOrder.None ? "uses key ordering, but the request specifies none; the ordering is fixed when a group is created"
             : null;
         return wrong is null ? null : new Error(ErrorCode.GroupTypeMismatch, $"group {group.Name} {wrong}");
     }
@@ -347,7 +347,7 @@ public sealed partial class GroupMembership
 
         return identity.Epoch <= group.Epoch
             ? new GroupMember(group, member)
-            : new Error(ErrorCode.FencedMember, $"member {identity.Member} names epoch {identity.Epoch}, group {name} has only come to {group.Epoch}; join again");
+            : new Error(ErrorCode.FencedMember, $"member {identity.Member} sent epoch {identity.Epoch}, but group {name} is at epoch {group.Epoch}; join again");
     }
 
     private async ValueTask<Error?> FindUnknownTopicAsync(IReadOnlyList<string> topics, CancellationToken cancellationToken)
@@ -362,7 +362,7 @@ public sealed partial class GroupMembership
             return unsure;
         }
 
-        return topics.FirstOrDefault(topic => !IsThere(topic)) is { } unknown ? new Error(ErrorCode.UnknownTopic, $"no topic is named '{unknown}'") : null;
+        return topics.FirstOrDefault(topic => !IsThere(topic)) is { } unknown ? new Error(ErrorCode.UnknownTopic, $"topic '{unknown}' does not exist") : null;
     }
 
     /// <summary>A pattern may wait for its first topic.</summary>

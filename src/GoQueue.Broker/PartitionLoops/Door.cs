@@ -43,7 +43,8 @@ internal sealed class Door(TopicPartition partition, ITurn turn, ITurnScheduler 
 
             if (pendingBytes + size > options.MaxPendingBytes || publishes.Count >= options.MaxPendingBatches)
             {
-                return new Error(ErrorCode.Overloaded, $"{pendingBytes} bytes in {publishes.Count} batches wait for partition {partition} already");
+                return new Error(ErrorCode.Overloaded,
+                    $"the write queue of partition {partition} is full: {pendingBytes} bytes in {publishes.Count} batches are pending");
             }
 
             publishes.Add(operation);

@@ -303,7 +303,7 @@ internal sealed class PartitionFold
             Save(committed); // committed soon: it is asked for again
         }
 
-        return new Error(ErrorCode.OffsetNotAvailable, $"partition {partition} has no committed snapshot at {wanted}; ask again");
+        return new Error(ErrorCode.OffsetNotAvailable, $"partition {partition} has no committed snapshot at {wanted}; retry");
     }
 
     private void SaveBeside(Offset committed)

@@ -14,7 +14,8 @@ internal sealed partial class PartitionLoop
     {
         if (MessageDeletion.ReadOffset(body.Span) is not { } before)
         {
-            return OperationReply.Refused(ErrorCode.MalformedRequest, $"a question about deleting with {body.Length} bytes is not known here");
+            return OperationReply.Refused(ErrorCode.MalformedRequest,
+                $"a deletion request of {body.Length} bytes is not supported by this node");
         }
 
         LeaderEpoch epoch = Status.LeadingEpoch;
@@ -37,7 +38,8 @@ internal sealed partial class PartitionLoop
             TaskCompletionSource moved = watch.Next;
             if (Status.LeadingEpoch != epoch)
             {
-                return OperationReply.Refused(ErrorCode.NotLeader, $"the leadership of partition {Partition} ended before its start had moved");
+                return OperationReply.Refused(ErrorCode.NotLeader,
+                    $"the leader of partition {Partition} changed before the log start offset was advanced");
             }
 
             if (Status.LogStart >= start)
@@ -49,7 +51,9 @@ internal sealed partial class PartitionLoop
             TimeSpan left = atMost - time.GetElapsedTime(began);
             if (left <= TimeSpan.Zero || cancellationToken.IsCancellationRequested)
             {
-                return OperationReply.Refused(ErrorCode.Timeout, $"partition {Partition.Partition} will begin at {start}, but not all replicas in sync have said so yet; ask again");
+                return OperationReply.Refused(ErrorCode.Timeout,
+                    $"partition {Partition.Partition} will start at offset {start}, but not all in-sync replicas have confirmed this "
+                    + "yet; retry");
             }
 
             await moved.CompletedAsync(left, time, cancellationToken);
@@ -66,12 +70,14 @@ internal sealed partial class PartitionLoop
 
         if (Status.LeadingEpoch != epoch || Status.WhyNotLeading.Code != ErrorCode.None)
         {
-            return Status.WhyNotLeading.Code != ErrorCode.None ? Status.WhyNotLeading : new Error(ErrorCode.NotLeader, $"partition {Partition} is led in another epoch now");
+            return Status.WhyNotLeading.Code != ErrorCode.None ? Status.WhyNotLeading : new Error(ErrorCode.NotLeader,
+                $"the leader epoch of partition {Partition} has changed");
         }
 
         if (!Status.KnowsStart || !Status.KnowsEnd)
         {
-            return new Error(ErrorCode.OffsetNotAvailable, $"the new leader of partition {Partition} does not know yet where it begins and ends");
+            return new Error(ErrorCode.OffsetNotAvailable,
+                $"the new leader of partition {Partition} does not know its start and end offsets yet");
         }
 
         Offset end = Status.HighWatermark;

@@ -132,7 +132,7 @@ internal sealed partial class PartitionLoop
         {
             if (HasEnded || Status.LeadingEpoch != epoch)
             {
-                answer = new Error(ErrorCode.NotLeader, $"partition {Partition} is not led here in epoch {epoch}");
+                answer = new Error(ErrorCode.NotLeader, $"this node is not the leader of partition {Partition} in epoch {epoch}");
                 return;
             }
 

@@ -63,7 +63,8 @@ internal sealed partial class PartitionLoop
         if (ids.WindowMillis == 0)
         {
             metrics.PublishRefused(ErrorCode.DiskFull);
-            operation.Complete(PublishReceipt.Refused(ErrorCode.DiskFull, $"there is no room to remember the message ids of partition {Partition}"));
+            operation.Complete(PublishReceipt.Refused(ErrorCode.DiskFull,
+                $"not enough disk space to store the message ids of partition {Partition}"));
             return false;
         }
 

@@ -215,7 +215,8 @@ internal sealed partial class PartitionLoop
     {
         if (operation.DecidedIn != LeaderEpoch.None && operation.DecidedIn != epoch)
         {
-            operation.Complete(PublishReceipt.Refused(ErrorCode.NotLeader, $"partition {Partition} is led in epoch {epoch}, the request was decided in {operation.DecidedIn}"));
+            operation.Complete(PublishReceipt.Refused(ErrorCode.NotLeader,
+                $"partition {Partition} is at leader epoch {epoch}, but the request was prepared in epoch {operation.DecidedIn}"));
             return false;
         }
 

@@ -38,7 +38,7 @@ internal sealed partial class PartitionLoop
 
             isTaken = true;
             CommitApart(batches);
-            outcome = fold.State.Schedule.Delivered >= last ? partitionLog.EndOffset : new Error(ErrorCode.DiskFull, $"there is no room for partition {Partition}");
+            outcome = fold.State.Schedule.Delivered >= last ? partitionLog.EndOffset : new Error(ErrorCode.DiskFull, $"not enough disk space for partition {Partition}");
         });
         foreach (SharedBuffer batch in isTaken ? [] : batches)
         {
@@ -50,8 +50,10 @@ internal sealed partial class PartitionLoop
 
     private Error WhyNotDelivered(PendingKey last, LeaderEpoch decidedIn) =>
         HasEnded ? new Error(ErrorCode.StorageFailure, $"partition {Partition} has stopped")
-        : Status.LeadingEpoch != decidedIn ? new Error(ErrorCode.NotLeader, $"partition {Partition} is not led here in epoch {decidedIn} any more")
+        : Status.LeadingEpoch != decidedIn ? new Error(ErrorCode.NotLeader,
+            $"this node is no longer the leader of partition {Partition} in epoch {decidedIn}")
         : Cell.WhyTooFewReplicas(Now) is { } tooFew ? new Error(ErrorCode.NotEnoughReplicas, tooFew)
-        : fold.State.Transactions.FirstHeld <= last || fold.State.Schedule.LowestChange <= last ? new Error(ErrorCode.PreconditionFailed, $"the schedule of partition {Partition} has changed")
+        : fold.State.Transactions.FirstHeld <= last || fold.State.Schedule.LowestChange <= last ? new Error(ErrorCode.PreconditionFailed,
+            $"the delayed messages of partition {Partition} have changed")
         : default;
 }

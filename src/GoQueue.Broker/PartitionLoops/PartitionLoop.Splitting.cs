@@ -20,7 +20,8 @@ internal sealed partial class PartitionLoop
     {
         if (early.Count > 0 && Now - earlySince >= patience)
         {
-            RefuseEarly(new Error(ErrorCode.NotLeader, $"partition {Partition} was added, and takes messages once the partition that had its keys has said where they end"));
+            RefuseEarly(new Error(ErrorCode.NotLeader,
+                $"partition {Partition} was just added and accepts messages once its parent partition has recorded the split offset"));
         }
     });
 
@@ -75,11 +76,14 @@ internal sealed partial class PartitionLoop
         taken.RemoveRange(kept, taken.Count - kept);
         if (early.Count > options.MaxPendingBatches || earlyBytes > options.MaxPendingBytes)
         {
-            RefuseEarly(new Error(ErrorCode.Overloaded, $"{earlyBytes} bytes in {early.Count} batches wait for added partition {Partition} to begin"));
+            RefuseEarly(new Error(ErrorCode.Overloaded,
+                $"{earlyBytes} bytes in {early.Count} batches are already waiting for new partition {Partition} to accept messages"));
         }
     }
 
     private Error? WhyMisplaced(int knownPartitions) => knownPartitions > 0 && knownPartitions < options.LeastKnownPartitions
-        ? new Error(ErrorCode.PreconditionFailed, $"the messages were given to partition {Partition} when the topic had {knownPartitions} partitions; since it has {options.LeastKnownPartitions}, others have some of the keys")
+        ? new Error(ErrorCode.PreconditionFailed,
+            $"the messages were routed to partition {Partition} when the topic had {knownPartitions} partitions; some keys moved to "
+            + $"other partitions when the topic grew to {options.LeastKnownPartitions}")
         : null;
 }

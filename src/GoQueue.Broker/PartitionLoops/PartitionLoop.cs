@@ -157,7 +157,7 @@ internal sealed partial class PartitionLoop : ITurn
 
         metrics.PartitionFailed();
         failed = true;
-        Error why = new(code, $"partition {Partition} stopped: {failure.Message}; {(mustReopen ? "its log is opened again" : "restart the node to recover it")}");
+        Error why = new(code, $"partition {Partition} stopped: {failure.Message}; {(mustReopen ? "its log is being reopened" : "restart the node to recover it")}");
         door.Close(why);
         flushTimer?.Dispose();
 

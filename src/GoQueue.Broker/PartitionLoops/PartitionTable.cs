@@ -390,6 +390,6 @@ internal sealed partial class PartitionTable(BrokerOptions options, BrokerEnviro
         PartitionImage image = topic.Partitions[partition.Partition.Value];
         return image.Replicas.Contains(options.Node)
             ? new Error(ErrorCode.NotLeader, $"partition {partition.Partition} of topic {topic.Name} is not open yet")
-            : new Error(ErrorCode.NotLeader, $"partition {partition.Partition} of topic {topic.Name} is not on {options.Node}: {image.Leader?.ToString() ?? "nobody"} leads it in epoch {image.LeaderEpoch}");
+            : new Error(ErrorCode.NotLeader, $"partition {partition.Partition} of topic {topic.Name} has no replica on {options.Node}: its leader is {image.Leader?.ToString() ?? "none"} in epoch {image.LeaderEpoch}");
     }
 }

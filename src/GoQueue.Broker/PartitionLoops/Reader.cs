@@ -111,7 +111,7 @@ internal sealed class Reader(TopicPartition partition, PartitionLog log, Partiti
     {
         Error why = WhyNoReads(status, mayFollow: false);
         return why.Code == ErrorCode.None && !status.KnowsStart
-            ? new Error(ErrorCode.OffsetNotAvailable, $"the new leader of partition {partition} does not know yet where it begins")
+            ? new Error(ErrorCode.OffsetNotAvailable, $"the new leader of partition {partition} does not know its log start offset yet")
             : why;
     }
 
@@ -120,7 +120,7 @@ internal sealed class Reader(TopicPartition partition, PartitionLog log, Partiti
     {
         Error why = WhyStartIsUnknown(status);
         return why.Code == ErrorCode.None && !status.KnowsEnd
-            ? new Error(ErrorCode.OffsetNotAvailable, $"the new leader of partition {partition} does not know yet how far it is committed")
+            ? new Error(ErrorCode.OffsetNotAvailable, $"the new leader of partition {partition} does not know its high watermark yet")
             : why;
     }
 
@@ -147,7 +147,8 @@ internal sealed class Reader(TopicPartition partition, PartitionLog log, Partiti
         }
 
         ReplicaStatus last = cell.Status;
-        return Nothing(new Error(ErrorCode.OffsetNotAvailable, $"the log of partition {partition} is being cut"), request.From, ToldStart(last), last.ReadableEnd);
+        return Nothing(new Error(ErrorCode.OffsetNotAvailable,
+            $"the log of partition {partition} is being truncated"), request.From, ToldStart(last), last.ReadableEnd);
     }
 
     /// <summary>
@@ -176,8 +177,9 @@ internal sealed class Reader(TopicPartition partition, PartitionLog log, Partiti
         if ((request.From > end && !status.KnowsEnd) || (request.From < start && !leads))
         {
             return Nothing(new Error(ErrorCode.OffsetNotAvailable, leads || request.From > end
-                ? $"offset {request.From} of partition {partition.Partition} is not known here to be committed yet"
-                : $"this follower holds partition {partition.Partition} from offset {start} on; the leader is to be asked for {request.From}"), request.From, told, end);
+                ? $"this node does not know yet whether offset {request.From} of partition {partition.Partition} is committed"
+                : $"this follower has partition {partition.Partition} only from offset {start}; fetch offset "
+                    + $"{request.From} from the leader"), request.From, told, end);
         }
 
         if (request.From < start || request.From > end)
@@ -227,9 +229,14 @@ internal sealed class Reader(TopicPartition partition, PartitionLog log, Partiti
         string detail = code switch
         {
             ErrorCode.LogTruncated =>
-                $"offset {request.From} of partition {partition.Partition} was read behind a record of leader epoch {request.LastEpoch}, which an unclean election took back: the log parts from that history at offset {parting.EndOffset}, the end of epoch {parting.Epoch}",
-            ErrorCode.OffsetNotAvailable => $"this replica of partition {partition} does not hold the record of epoch {request.LastEpoch} before offset {request.From}; the leader is to be asked",
-            _ => $"the reader of partition {partition} knows leader epoch {request.KnownEpoch} and has read a record of epoch {request.LastEpoch}, this replica acts under epoch {cell.Status.Epoch}",
+                $"offset {request.From} of partition {partition.Partition} follows a record of leader epoch {request.LastEpoch} "
+                    + $"that an unclean election removed: the log diverges at offset {parting.EndOffset}, the end of epoch {parting.Epoch}",
+            ErrorCode.OffsetNotAvailable =>
+                $"this replica of partition {partition} does not have the record of epoch {request.LastEpoch} before offset "
+                + $"{request.From}; fetch from the leader",
+            _ =>
+                $"the reader of partition {partition} knows leader epoch {request.KnownEpoch} and has read a record of epoch "
+                + $"{request.LastEpoch}, but this replica is at epoch {cell.Status.Epoch}",
         };
         return Nothing(new Error(code, detail), parting.EndOffset, start, end, parting.Epoch);
     }

@@ -39,7 +39,7 @@ internal sealed partial class ReplicaCell
         this.partition = partition;
         this.replica = replica;
         this.epochs = epochs;
-        whyNotLeading = new Error(ErrorCode.NotLeader, $"partition {partition} is not led by {replica.Self} yet");
+        whyNotLeading = new Error(ErrorCode.NotLeader, $"{replica.Self} is not the leader of partition {partition} yet");
         published = new Published<ReplicaStatus>(Describe());
     }
 
@@ -259,8 +259,8 @@ internal sealed partial class ReplicaCell
 
     private void EndLeadership(PartitionView view, string? why = null)
     {
-        string who = view.Leader is { } leader ? $"{leader} leads" : "nobody leads";
-        whyNotLeading = new Error(ErrorCode.NotLeader, why ?? $"partition {partition} is not led by {replica.Self}: {who} it since epoch {view.LeaderEpoch}");
+        string who = view.Leader is { } leader ? $"{leader} leads" : "no node leads";
+        whyNotLeading = new Error(ErrorCode.NotLeader, why ?? $"{replica.Self} is not the leader of partition {partition}: {who} it as of epoch {view.LeaderEpoch}");
         PublishReceipt unknown = PublishReceipt.Refused(ErrorCode.OutcomeUnknown, whyNotLeading.Detail);
         Refuse(awaitingCommit, unknown);
         Refuse(awaitingFlush, unknown);
@@ -277,7 +277,9 @@ internal sealed partial class ReplicaCell
 
     private string? DescribeLack(TimeSpan now) => replica.HasEnoughInSync && !replica.LacksCaughtUp(now)
         ? null
-        : $"{replica.InSyncReplicas} replicas of partition {partition} are in sync{(replica.HasEnoughInSync ? " and do not all follow" : "")}, {replica.View.EffectiveMinInSync} are demanded";
+        : $"{replica.InSyncReplicas} replicas of partition {partition} are in "
+            + $"sync{(replica.HasEnoughInSync ? " and not all of them are fetching" : "")}, but {replica.View.EffectiveMinInSync} are "
+            + "required";
 
     private static void Refuse(Queue<PublishOperation> waiting, in PublishReceipt receipt)
     {

@@ -23,7 +23,7 @@ internal sealed class TrialQuorum(IMetadataQuorum quorum) : IMetadataQuorum
 
     public ValueTask<Error?> RemoveAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) => Note(PlaceOf(node), RoleOf(node), null);
 
-    private static string PlaceOf(NodeId node) => $"place of {node} in the quorum";
+    private static string PlaceOf(NodeId node) => $"quorum role of {node}";
 
     private string? RoleOf(NodeId node) => Status.Members.FirstOrDefault(member => member.Member.Node == node)?.Role.ToString().ToLowerInvariant();
 

@@ -29,7 +29,8 @@ internal sealed class ProducerRequests(IMetadataLog metadata) : IProducerRequest
 
                 if (outcome is not MetadataOutcome.ProducerIdsAllocated block)
                 {
-                    return outcome.Error ?? new Error(ErrorCode.Internal, "the metadata log answered something else than a block of producer ids");
+                    return outcome.Error ?? new Error(ErrorCode.Internal,
+                        "the metadata log returned an unexpected response to a request for producer ids");
                 }
 
                 next = block.First.Value;

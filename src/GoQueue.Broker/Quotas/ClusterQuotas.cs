@@ -59,7 +59,9 @@ public sealed class ClusterQuotas : IQuotas
             if (wait > IQuotas.MaxWait)
             {
                 metrics.Refused(rate);
-                return new Error(ErrorCode.Overloaded, $"{subject} has used up its quota of {limit} {rate.Name()}: send this again in {Math.Ceiling(wait.TotalSeconds)} s, or ask an admin for more (goqueue tenant set-quota)");
+                return new Error(ErrorCode.Overloaded,
+                    $"{subject} has exceeded its quota of {limit} {rate.Name()}: retry in {Math.Ceiling(wait.TotalSeconds)} s, or ask "
+                    + "an admin to raise the quota (goqueue tenant set-quota)");
             }
 
             longest = wait > longest ? wait : longest;
@@ -239,7 +241,7 @@ public sealed class ClusterQuotas : IQuotas
     }
 
     private ValueTask<Result<PeerReply>> AnswerAsync(PeerMessage message, CancellationToken cancellationToken) =>
-        new(QuotaCall.Read(message.Payload.Span) is { } call ? new PeerReply(QuotaCall.WriteAnswer(Answer(message.From, call))) : new Error(ErrorCode.MalformedRequest, "this is no use of a quota"));
+        new(QuotaCall.Read(message.Payload.Span) is { } call ? new PeerReply(QuotaCall.WriteAnswer(Answer(message.From, call))) : new Error(ErrorCode.MalformedRequest, "the quota usage report is malformed"));
 
     private IEnumerable<long> Answer(NodeId from, QuotaCall call)
     {

@@ -13,8 +13,10 @@ internal sealed class QuotaMetrics : IDisposable
     public QuotaMetrics(IMeterFactory meters)
     {
         meter = meters.Create("GoQueue.Quotas");
-        waits = meter.CreateCounter<double>("goqueue.quotas.wait.time", "s", "Time for which requests were told to wait, by the quota that they exceeded.");
-        refusals = meter.CreateCounter<long>("goqueue.quotas.refusals", null, "Requests and connections refused, by the quota that they exceeded.");
+        waits = meter.CreateCounter<double>("goqueue.quotas.wait.time", "s",
+            "Throttle time imposed on requests, by the quota that they exceeded.");
+        refusals = meter.CreateCounter<long>("goqueue.quotas.refusals", null,
+            "Rejected requests and connections, by the quota that they exceeded.");
     }
 
     public void Waits(QuotaResource resource, TimeSpan wait) => waits.Add(wait.TotalSeconds, Label(resource));

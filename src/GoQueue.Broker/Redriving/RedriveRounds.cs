@@ -69,7 +69,7 @@ internal sealed class RedriveRounds(BrokerEnvironment environment, IMetadataLog 
     {
         if (!image.TryGetTopic(new TopicId(redrive.TopicId), out TopicImage? letters))
         {
-            await requests.ChangeAsync(redrive.Id, seen => seen.State != RedriveState.Running ? null : seen with { State = RedriveState.Failed, Error = $"the topic {redrive.Topic} is deleted" }, stopping);
+            await requests.ChangeAsync(redrive.Id, seen => seen.State != RedriveState.Running ? null : seen with { State = RedriveState.Failed, Error = $"topic {redrive.Topic} was deleted" }, stopping);
         }
         else if (partitions.LeadsHere(new TopicPartition(letters.Id, new PartitionIndex(0))))
         {

@@ -151,7 +151,9 @@ internal sealed class RedriveRun(Redrive redrive, TopicImage letters, RedriveReq
             if (chosen.Count == 1)
             {
                 LetterToSend letter = chosen[0];
-                await EndAsync(RedriveState.Failed, $"the letter at offset {letter.Letter.First} of partition {letter.Letter.Partition.Partition} cannot be stored in {letter.Topic.Name} and stays: {error.Detail}");
+                await EndAsync(RedriveState.Failed,
+                    $"the message at offset {letter.Letter.First} of partition {letter.Letter.Partition.Partition} cannot be written "
+                    + $"to {letter.Topic.Name} and remains in the dead-letter topic: {error.Detail}");
             }
 
             isSingly = true;
@@ -200,7 +202,9 @@ internal sealed class RedriveRun(Redrive redrive, TopicImage letters, RedriveReq
         }
         else
         {
-            await WaitForAsync(left.IsOk ? new Error(ErrorCode.Overloaded, $"other consumers of group {letters.Name} have the {left.Value} letters that are left, or it is paused") : left.Error, stopping);
+            await WaitForAsync(left.IsOk ? new Error(ErrorCode.Overloaded,
+                $"the remaining {left.Value} messages are leased to other consumers of group {letters.Name}, or the group is "
+                + "paused") : left.Error, stopping);
         }
     }
 

@@ -57,7 +57,9 @@ internal sealed class LeadershipProofs(ReplicationOptions options, BrokerEnviron
 
     /// <summary>What is told instead of what could not be proved: the client looks for the leader and asks again.</summary>
     public static Error NotProved(TopicPartition partition, LeaderEpoch epoch) =>
-        new(ErrorCode.NotLeader, $"this node leads partition {partition.Partition} in epoch {epoch} as far as it knows, and the metadata quorum does not confirm it; another one may lead");
+        new(ErrorCode.NotLeader,
+            $"the metadata quorum did not confirm that this node is still the leader of partition {partition.Partition} in epoch "
+            + $"{epoch}; another node may be the leader");
 
     public async Task StopAsync()
     {

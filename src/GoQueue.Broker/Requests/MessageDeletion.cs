@@ -25,14 +25,16 @@ public static class MessageDeletion
         using OperationReply reply = await partitions.OperateAsync(partition, operation, cancellationToken);
         return reply.Error.Code != ErrorCode.None ? reply.Error
             : ReadOffset(reply.Body.Span) is { } start ? start
-            : new Error(ErrorCode.MalformedRequest, "the leader's answer about the start of the partition cannot be read");
+            : new Error(ErrorCode.MalformedRequest, "the leader's response with the log start offset is malformed");
     }
 
     /// <summary>Why a partition cannot begin at an offset; null when it can. Codes: PreconditionFailed, OffsetOutOfRange.</summary>
     /// <param name="end">Its high watermark.</param>
     public static Error? WhyNot(CleanupPolicy policy, PartitionIndex partition, Offset before, Offset end) =>
-        policy == CleanupPolicy.Compact ? new Error(ErrorCode.PreconditionFailed, "a compacted topic keeps the newest message of each key: delete one by publishing its key without a value")
-        : before > end ? new Error(ErrorCode.OffsetOutOfRange, $"partition {partition} ends at offset {end}; what is behind it, up to {before}, cannot be deleted before it is there")
+        policy == CleanupPolicy.Compact ? new Error(ErrorCode.PreconditionFailed,
+            "a compacted topic retains the latest message of each key: to delete a key, publish a tombstone (the key without a value)")
+        : before > end ? new Error(ErrorCode.OffsetOutOfRange,
+            $"partition {partition} ends at offset {end}; cannot delete up to offset {before}, which is beyond the end")
         : null;
 
     /// <summary>Of the question, and of the answer.</summary>

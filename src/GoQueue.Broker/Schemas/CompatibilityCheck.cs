@@ -23,7 +23,7 @@ internal static class CompatibilityCheck
         {
             IReadOnlyList<string> reasons = registry.TryGetSchema(version.SchemaId, out SchemaImage? schema) && documents.Open(registry, schema).TryGet(out SchemaDocument? earlier, out _)
                 ? Compare(level, candidate, earlier, version.Version)
-                : [$"version {version.Version} cannot be read any more"];
+                : [$"version {version.Version} can no longer be parsed"];
             if (reasons.Count > 0)
             {
                 return [.. reasons, $"compatibility: {SchemaNames.Of(level)}"];

@@ -47,7 +47,7 @@ internal sealed class SchemaDocuments
     {
         if (depth > MaxDepth)
         {
-            return new Error(ErrorCode.InvalidSchema, $"more than {MaxDepth} schemas build on each other");
+            return new Error(ErrorCode.InvalidSchema, $"schema references are nested more than {MaxDepth} levels deep");
         }
 
         ReferencedSchema[] sources = new ReferencedSchema[references.Count];
@@ -56,7 +56,9 @@ internal sealed class SchemaDocuments
             SchemaReference reference = references[i];
             if (!registry.TryGetSubject(reference.Subject, out SubjectImage? subject) || subject.Find(reference.Version) is not { } version || !registry.TryGetSchema(version.SchemaId, out SchemaImage? schema))
             {
-                return new Error(ErrorCode.InvalidSchema, $"the reference '{reference.Name}' names version {reference.Version} of subject '{reference.Subject}', which there is not; register it first");
+                return new Error(ErrorCode.InvalidSchema,
+                    $"the reference '{reference.Name}' points to version {reference.Version} of subject '{reference.Subject}', which "
+                    + "does not exist; register it first");
             }
 
             if (!known.TryGetValue((reference.Subject, reference.Version), out SchemaSource? source))

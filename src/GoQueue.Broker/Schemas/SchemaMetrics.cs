@@ -12,8 +12,9 @@ internal sealed class SchemaMetrics : IDisposable
     public SchemaMetrics(IMeterFactory meters)
     {
         meter = meters.Create("GoQueue.Schemas");
-        checkedMessages = meter.CreateCounter<long>("goqueue.schemas.checked.messages", null, "Messages of topics that validate, compared with their schema.");
-        mismatches = meter.CreateCounter<long>("goqueue.schemas.mismatched.messages", null, "Messages that did not fit their schema, by outcome.");
+        checkedMessages = meter.CreateCounter<long>("goqueue.schemas.checked.messages", null, "Messages validated against a schema.");
+        mismatches = meter.CreateCounter<long>("goqueue.schemas.mismatched.messages", null,
+            "Messages that failed schema validation, by outcome.");
         BrokerMetrics.ShowFromZero(checkedMessages);
     }
 

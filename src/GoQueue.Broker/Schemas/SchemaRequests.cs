@@ -53,7 +53,8 @@ internal sealed class SchemaRequests(BrokerEnvironment environment, IMetadataLog
             IReadOnlyList<string> reasons = now.Registry.ModeOf(known) == SchemaMode.Import ? [] : CompatibilityCheck.Run(documents, now.Registry, known, now.Document);
             if (reasons.Count > 0)
             {
-                return new Error(ErrorCode.IncompatibleSchema, $"the schema is incompatible with an earlier one of subject '{subject}': {string.Join("; ", reasons)}");
+                return new Error(ErrorCode.IncompatibleSchema,
+                    $"the schema is incompatible with an earlier version of subject '{subject}': {string.Join("; ", reasons)}");
             }
 
             bool isNew = !now.Registry.TryGetSchema(fingerprint, out _);
@@ -82,7 +83,7 @@ internal sealed class SchemaRequests(BrokerEnvironment environment, IMetadataLog
             }
         }
 
-        return new Error(ErrorCode.Overloaded, $"subject '{subject}' was changed by others {MaxTries} times meanwhile; repeat");
+        return new Error(ErrorCode.Overloaded, $"subject '{subject}' was modified concurrently {MaxTries} times; retry");
     }
 
     public async ValueTask<Result<RegisteredSchema>> LookUpAsync(string subject, SchemaDraft draft, bool includesDeleted, CancellationToken cancellationToken)
@@ -92,7 +93,7 @@ internal sealed class SchemaRequests(BrokerEnvironment environment, IMetadataLog
             return invalid;
         }
 
-        return !now.Registry.TryGetSubject(subject, out SubjectImage? known) || !(includesDeleted ? known.Versions.Count > 0 : known.IsLive) ? new Error(ErrorCode.UnknownSubject, $"there is no subject '{subject}'")
+        return !now.Registry.TryGetSubject(subject, out SubjectImage? known) || !(includesDeleted ? known.Versions.Count > 0 : known.IsLive) ? new Error(ErrorCode.UnknownSubject, $"subject '{subject}' does not exist")
             : Find(now.Registry, known, FingerprintOf(now.Registry, subject, now.Document, 0), includesDeleted) is { } same ? same
             : new Error(ErrorCode.UnknownSchema, $"subject '{subject}' has no such schema");
     }

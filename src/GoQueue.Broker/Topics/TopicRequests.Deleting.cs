@@ -67,7 +67,7 @@ internal sealed partial class TopicRequests
         MetadataImage image = metadata.Image;
         if (FindDeleted(request) is not { } deleted)
         {
-            return new Error(ErrorCode.UnknownTopic, $"no deleted topic {request.Name}{(request.Id is { } id ? $" with the id {id}" : string.Empty)} can be restored{(image.TryGetTopic(request.Name, out _) ? "; there is one that is not deleted" : string.Empty)}");
+            return new Error(ErrorCode.UnknownTopic, $"no deleted topic {request.Name}{(request.Id is { } id ? $" with the id {id}" : string.Empty)} can be restored{(image.TryGetTopic(request.Name, out _) ? "; a topic with this name exists and is not deleted" : string.Empty)}");
         }
 
         string name = request.NewName ?? request.Name;
@@ -80,7 +80,7 @@ internal sealed partial class TopicRequests
         Result<TopicImage> restored = !request.IsDryRun ? await ProposeAsync(command, cancellationToken)
             : MetadataState.Preview(image, command) is MetadataOutcome.TopicRestored preview ? preview.Topic
             : MetadataState.Preview(image, command).Error!.Value;
-        return restored.IsOk || restored.Error.Code != ErrorCode.TopicAlreadyExists ? restored : restored.Error with { Detail = restored.Error.Detail + "; restore the deleted one under another name" };
+        return restored.IsOk || restored.Error.Code != ErrorCode.TopicAlreadyExists ? restored : restored.Error with { Detail = restored.Error.Detail + "; restore the deleted topic under another name" };
     }
 
     private DeletedTopic? FindDeleted(RestoreTopic request) => metadata.Image.DeletedTopics.Named(request.Name).FirstOrDefault(deleted => request.Id is not { } id || deleted.Topic.Id == id);

@@ -38,7 +38,9 @@ internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnviron
         bool areSomeToCome = request.Settings.ReplicationFactor is null && settings.ReplicationFactor > Math.Max(1, image.Brokers.Count);
         if (areSomeToCome)
         {
-            return new Error(ErrorCode.MetadataUnavailable, $"{image.Brokers.Count} of the {settings.ReplicationFactor} brokers for the usual replicas are registered; repeat, or say how many replicas it shall have");
+            return new Error(ErrorCode.MetadataUnavailable,
+                $"only {image.Brokers.Count} of the {settings.ReplicationFactor} brokers required by the default replication factor "
+                + "are registered; retry, or specify a replication factor");
         }
 
         TopicId id = new(environment.NewId());
@@ -65,13 +67,15 @@ internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnviron
 
         return !Describe(name).TryGet(out topic, out Error unknown) ? unknown
             : topic.Id == known ? topic
-            : new Error(ErrorCode.LogTruncated, $"topic {name} has the id {topic.Id}, the position is of {known}: that topic was deleted, and what stands at its offsets now are other messages");
+            : new Error(ErrorCode.LogTruncated,
+                $"topic {name} has the id {topic.Id}, but the offset belongs to id {known}: that topic was deleted, and its offsets "
+                + "now refer to different messages");
     }
 
     public Result<TopicImage> Describe(string name)
     {
         MetadataImage image = metadata.Image;
-        return image.TryGetTopic(name, out TopicImage? topic) ? topic : image.ValidateTopicName(name) ?? new Error(ErrorCode.UnknownTopic, $"no topic is named '{name}'");
+        return image.TryGetTopic(name, out TopicImage? topic) ? topic : image.ValidateTopicName(name) ?? new Error(ErrorCode.UnknownTopic, $"topic '{name}' does not exist");
     }
 
     public TopicSettings Defaults => Replicated(Usual(), TopicSettingsPatch.Nothing, metadata.Image);
@@ -148,7 +152,8 @@ internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnviron
 
         if (added <= 0)
         {
-            return new Error(ErrorCode.InvalidPartitionCount, $"topic {topic.Name} has {topic.Partitions.Count} partitions; there can only be more, not {total}");
+            return new Error(ErrorCode.InvalidPartitionCount,
+                $"topic {topic.Name} has {topic.Partitions.Count} partitions; the count can only be increased, so {total} is invalid");
         }
 
         (IReadOnlyList<HashRange> ranges, IReadOnlyList<NarrowedRange> narrowed) = PartitionSplits.Split(topic.Partitions, added);
@@ -195,7 +200,8 @@ internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnviron
         NodeList here = NodeList.Of(options.Node);
         return replicationFactor == 1
             ? ranges.Select((range, i) => PartitionImage.New(new PartitionIndex(firstIndex + i), range, here)).ToArray()
-            : new Error(ErrorCode.InvalidReplicationFactor, $"{replicationFactor} replicas need as many brokers; none is registered yet");
+            : new Error(ErrorCode.InvalidReplicationFactor,
+                $"a replication factor of {replicationFactor} requires as many brokers, but no broker is registered yet");
     }
 
     /// <summary>
@@ -240,10 +246,12 @@ internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnviron
         };
     }
 
-    private static Error TooManyOthers(string name) => new(ErrorCode.Overloaded, $"topic {name} was changed by others {MaxTries} times meanwhile; repeat");
+    private static Error TooManyOthers(string name) => new(ErrorCode.Overloaded,
+        $"topic {name} was modified concurrently {MaxTries} times; retry");
 
     private static Error? ValidateCount(int count) =>
         count is >= 1 and <= PartitionLayout.MaxPartitions
             ? null
-            : new Error(ErrorCode.InvalidPartitionCount, $"{count} partitions asked for; a topic has 1 to {PartitionLayout.MaxPartitions}");
+            : new Error(ErrorCode.InvalidPartitionCount,
+                $"{count} partitions were requested; a topic must have 1 to {PartitionLayout.MaxPartitions}");
 }

@@ -64,6 +64,6 @@ internal sealed class TraceNodes
     }
 
     private async ValueTask<Result<PeerReply>> AnswerAsync(PeerMessage message, CancellationToken cancellationToken) =>
-        TraceQuestion.Read(message.Payload.Span) is not { } question ? new Error(ErrorCode.MalformedRequest, "this question about traces is not known here")
+        TraceQuestion.Read(message.Payload.Span) is not { } question ? new Error(ErrorCode.MalformedRequest, "this trace request is not supported by this node")
         : new PeerReply(SharedBuffer.CopyOf(writer is null ? "{}\n"u8 : await writer.AnswerAsync(question)));
 }

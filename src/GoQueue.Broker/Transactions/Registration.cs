@@ -67,7 +67,8 @@ internal sealed class Registration(ProducerIdentity transaction, LeaderEpoch lea
                 if (!isDone && waiting.Count == MaxWaiting)
                 {
                     request.Batch.Release();
-                    return new(PublishReceipt.Refused(ErrorCode.Overloaded, $"{MaxWaiting} batches of producer {transaction.Id} wait for its coordinator already"));
+                    return new(PublishReceipt.Refused(ErrorCode.Overloaded,
+                        $"{MaxWaiting} batches of producer {transaction.Id} are already waiting for the transaction coordinator"));
                 }
 
                 if (!isDone)

@@ -58,12 +58,15 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
 
         if (request.IsOwn != request.TransactionalId.StartsWith(TransactionName.OwnPrefix, StringComparison.Ordinal))
         {
-            return new Error(ErrorCode.InvalidArgument, $"transactional ids that begin with {TransactionName.OwnPrefix} are those of the brokers; take another one");
+            return new Error(ErrorCode.InvalidArgument,
+                $"transactional ids that begin with {TransactionName.OwnPrefix} are reserved for the brokers; use another id");
         }
 
         if (timeout is < TransactionImage.MinTimeoutMillis or > TransactionImage.MaxTimeoutMillis)
         {
-            return new Error(ErrorCode.InvalidArgument, $"the time-out of a transaction is {TransactionImage.MinTimeoutMillis} to {TransactionImage.MaxTimeoutMillis} ms, not {timeout}");
+            return new Error(ErrorCode.InvalidArgument,
+                $"the transaction timeout must be {TransactionImage.MinTimeoutMillis} to {TransactionImage.MaxTimeoutMillis} ms, not "
+                + $"{timeout}");
         }
 
         TransactionChange.Begin begin = new(request.TransactionalId, (int)timeout, request.IsOpened, Shown(request.ClientHost))
@@ -120,7 +123,8 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
 
         TopicPartition[] inOrder = [.. partitions.Distinct().Order()];
         return inOrder.Length > TransactionImage.MaxPartitions || (inOrder.Length == 0 && !transaction.Opens)
-            ? new Error(ErrorCode.InvalidArgument, $"a transaction is told 1 to {TransactionImage.MaxPartitions} partitions at once, not {inOrder.Length}")
+            ? new Error(ErrorCode.InvalidArgument,
+                $"a request must add 1 to {TransactionImage.MaxPartitions} partitions to a transaction, not {inOrder.Length}")
             : await RegisterAsync(new TransactionChange.Register(IdOf(transaction.Producer), inOrder) { Opens = transaction.Opens }, cancellationToken);
     }
 
@@ -162,7 +166,7 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
         if (known is null && !metadata.Image.Transactions.TryGet(producer.Id, out known))
         {
             return producer.Id.IsNone || producer.Id.Value >= metadata.Image.NextProducerId.Value
-                ? new Error(ErrorCode.UnknownProducer, $"the producer id {producer.Id} was never given out")
+                ? new Error(ErrorCode.UnknownProducer, $"producer id {producer.Id} was never issued")
                 : (TransactionImage?)null;
         }
 
@@ -277,7 +281,8 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
         $"producer {transaction.Producer.Id} does not belong to the transactional id {transaction.TransactionalId}; "
         + "use the transactional id, producer id and epoch that begin returned");
 
-    private static Error Unknown(string transactionalId) => new(ErrorCode.UnknownTransaction, $"no transaction was begun with the transactional id {transactionalId}, or it was not used for long");
+    private static Error Unknown(string transactionalId) => new(ErrorCode.UnknownTransaction,
+        $"the transactional id {transactionalId} is unknown or has expired");
 
     private static TransactionId IdOf(ProducerIdentity producer) => new(producer.Id, producer.Epoch);
 

@@ -38,7 +38,8 @@ internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time, F
         {
             if (waiting.Count >= MaxWaiting)
             {
-                return Task.FromResult<Result<TransactionImage>>(new Error(ErrorCode.Overloaded, $"{MaxWaiting} changes of transactions wait for the metadata log already"));
+                return Task.FromResult<Result<TransactionImage>>(new Error(ErrorCode.Overloaded,
+                    $"{MaxWaiting} transaction changes are already waiting for the metadata log"));
             }
 
             waiting.Enqueue(mine);
@@ -96,7 +97,8 @@ internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time, F
             }
 
             IReadOnlyList<Result<TransactionImage>>? results = decided.IsOk ? (decided.Value as MetadataOutcome.TransactionsAltered)?.Results : null;
-            Error refused = !decided.IsOk ? decided.Error : decided.Value.Error ?? new Error(ErrorCode.Internal, "the metadata log answered something else than transactions");
+            Error refused = !decided.IsOk ? decided.Error : decided.Value.Error ?? new Error(ErrorCode.Internal,
+                "the metadata log returned an unexpected response to a transaction change");
             for (int i = 0; i < group.Count; i++)
             {
                 group[i].Answer.SetResult(results is null ? refused : results[i]);

@@ -13,8 +13,11 @@ internal sealed class TransactionMetrics : IDisposable
     public TransactionMetrics(IMeterFactory meters)
     {
         meter = meters.Create("GoQueue.Transactions");
-        ended = meter.CreateCounter<long>("goqueue.transactions.ended", null, "Transactions ended by this node, by how: committed, aborted, timed out, replaced by a newer client, cancelled by an operator.");
-        decision = meter.CreateHistogram("goqueue.transactions.decision.duration", "s", "Time until the end of a transaction was decided for good.", advice: new InstrumentAdvice<double>
+        ended = meter.CreateCounter<long>("goqueue.transactions.ended", null,
+            "Transactions ended through this node, by outcome: committed, aborted, timed out, fenced by a newer producer, or cancelled "
+            + "by an operator.");
+        decision = meter.CreateHistogram("goqueue.transactions.decision.duration", "s",
+            "Time from a commit or abort request until the decision was durable.", advice: new InstrumentAdvice<double>
         {
             HistogramBucketBoundaries = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10],
         });

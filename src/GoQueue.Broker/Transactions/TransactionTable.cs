@@ -36,7 +36,8 @@ internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvi
         {
             Error why = leadership == LeaderEpoch.None
                 ? partition.Status.WhyNotLeading
-                : new Error(ErrorCode.InvalidArgument, "a batch in a transaction (attributes bit 4) names its producer and epoch; begin a transaction to get them");
+                : new Error(ErrorCode.InvalidArgument,
+                    "a transactional batch (attributes bit 4) requires a producer id and epoch; begin a transaction to get them");
             request.Batch.Release();
             return new(new PublishReceipt(why, Offset.None, UnixMillis.None, 0, Flushed: false));
         }
@@ -65,7 +66,8 @@ internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvi
     {
         OperationKind.EndTransaction when EndOrder.Read(operation.Body.Span) is { } orders => EndAllAsync(partition, orders),
         OperationKind.Enlist when Enlistment.Read(operation) is { } enlistment => EnlistAsync(partition, enlistment, cancellationToken),
-        _ => new(OperationReply.Refused(ErrorCode.MalformedRequest, $"operation {operation.Kind} with {operation.Body.Length} bytes is not known here")),
+        _ => new(OperationReply.Refused(ErrorCode.MalformedRequest,
+            $"operation {operation.Kind} with {operation.Body.Length} bytes is not supported by this node")),
     };
 
     /// <summary>Their markers share a write and a flush.</summary>

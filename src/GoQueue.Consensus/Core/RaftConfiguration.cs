@@ -97,7 +97,7 @@ internal sealed class RaftConfiguration
         if (Find(added.Node) is not { } present)
         {
             return Members.Count >= Genesis.MaxMembers
-                ? Refused($"the quorum has {Members.Count} members, the bound")
+                ? Refused($"the quorum has reached the limit of {Members.Count} members")
                 : new RaftConfiguration(Voters, [.. Learners, added]);
         }
 
@@ -108,7 +108,7 @@ internal sealed class RaftConfiguration
 
         return present.Incarnation == added.Incarnation
             ? Readdressed(added)
-            : Refused($"node {added.Node} is a member with another disk; remove it first, then add the new one");
+            : Refused($"node {added.Node} is a member with a different data directory; remove it first, then add it again");
     }
 
     /// <summary>The same disk under a new address; it keeps its role.</summary>
@@ -126,16 +126,16 @@ internal sealed class RaftConfiguration
 
         if (Find(node) is not { } learner)
         {
-            return new Error(ErrorCode.UnknownNode, $"node {node} is no member of the quorum; add it as a learner first");
+            return new Error(ErrorCode.UnknownNode, $"node {node} is not a member of the quorum; add it as a learner first");
         }
 
         if (learner.Incarnation != incarnation)
         {
-            return Refused($"node {node} is a member with another disk");
+            return Refused($"node {node} is a member with a different data directory");
         }
 
         return Voters.Count >= Genesis.MaxVoters
-            ? Refused($"the quorum has {Voters.Count} voters, the bound")
+            ? Refused($"the quorum has reached the limit of {Voters.Count} voters")
             : new RaftConfiguration([.. Voters, learner], Learners.Where(member => member != learner));
     }
 
@@ -148,11 +148,11 @@ internal sealed class RaftConfiguration
 
         if (removed.Incarnation != incarnation)
         {
-            return Refused($"node {node} is a member with another disk");
+            return Refused($"node {node} is a member with a different data directory");
         }
 
         return Voters.Count == 1 && Voters[0] == removed
-            ? Refused($"node {node} is the last voter; a quorum without voters decides nothing")
+            ? Refused($"node {node} is the last voter; a quorum needs at least one voter")
             : new RaftConfiguration(Voters.Where(member => member != removed), Learners.Where(member => member != removed));
     }
 

@@ -28,8 +28,9 @@ internal sealed partial class RaftCore
 
     /// <summary>Why no proposal is taken now; null when they are.</summary>
     public Error? RefusesProposals => Role != RaftRole.Leader
-        ? new Error(ErrorCode.NotController, $"node {Self} does not lead the metadata quorum")
-        : transfer is not null ? new Error(ErrorCode.MetadataUnavailable, "the leadership of the metadata quorum is being handed over; repeat") : null;
+        ? new Error(ErrorCode.NotController, $"node {Self} is not the leader of the metadata quorum")
+        : transfer is not null ? new Error(ErrorCode.MetadataUnavailable,
+            "a leadership transfer of the metadata quorum is in progress; retry") : null;
 
     /// <summary>What the leader knows of a member; null on other members, for itself, and for strangers.</summary>
     public MemberProgress? ProgressOf(MemberId id) => Role == RaftRole.Leader ? peers.Find(peer => peer.Id == id) : null;

@@ -34,17 +34,19 @@ internal sealed partial class RaftCore
 
         if (configurations[^1].Index > Commit && !Has(RaftFaults.ChangeBeforeDecided))
         {
-            return new Error(ErrorCode.PreconditionFailed, "another change of the quorum's members is under way; repeat when it is decided");
+            return new Error(ErrorCode.PreconditionFailed, "another quorum membership change is in progress; retry when it has completed");
         }
 
         if (Commit < termStart && !Has(RaftFaults.ChangeBeforeDecided))
         {
-            return new Error(ErrorCode.MetadataUnavailable, "the leader has not decided anything in its term yet; repeat");
+            return new Error(ErrorCode.MetadataUnavailable, "the leader has not committed an entry in its term yet; retry");
         }
 
         if (change is MembershipChange.Promote promote && ProgressOf(new MemberId(promote.Node, promote.Incarnation)) is { } peer && !IsCaughtUp(peer))
         {
-            return new Error(ErrorCode.PreconditionFailed, $"node {promote.Node} has the log up to {peer.Match} of {Log.LastIndex}; it votes when it has caught up");
+            return new Error(ErrorCode.PreconditionFailed,
+                $"node {promote.Node} has replicated the log up to entry {peer.Match} of {Log.LastIndex}; it can become a voter when "
+                + "it has caught up");
         }
 
         return null;

@@ -130,7 +130,7 @@ internal static class PeerCalls
         string detail = code == ErrorCode.None ? string.Empty : System.Text.Encoding.UTF8.GetString(from.ReadBlob(MaxDetailBytes));
         if (!isKnown || !from.IsAtEnd || !Enum.IsDefined(code))
         {
-            return new Error(ErrorCode.OutcomeUnknown, "the answer of the leader of the metadata quorum could not be read");
+            return new Error(ErrorCode.OutcomeUnknown, "the response from the leader of the metadata quorum is malformed");
         }
 
         return code == ErrorCode.None ? value : new Error(code, detail);

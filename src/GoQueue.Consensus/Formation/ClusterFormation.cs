@@ -227,7 +227,8 @@ public sealed class ClusterFormation
 
         if (theirs.Node != message.From || theirs.Incarnation != message.Incarnation)
         {
-            return ValueTask.FromResult<Result<PeerReply>>(new Error(ErrorCode.MalformedRequest, $"node {message.From} spoke as node {theirs.Node}"));
+            return ValueTask.FromResult<Result<PeerReply>>(new Error(ErrorCode.MalformedRequest,
+                $"node {message.From} identified itself as node {theirs.Node}"));
         }
 
         Observe(theirs);
@@ -235,7 +236,7 @@ public sealed class ClusterFormation
         {
             return ValueTask.FromResult<Result<PeerReply>>(broken is null
                 ? new PeerReply(machine.View.Encode())
-                : new Error(ErrorCode.StorageFailure, $"node {options.Self} cannot keep what it accepts"));
+                : new Error(ErrorCode.StorageFailure, $"node {options.Self} cannot persist the proposal"));
         }
     }
 
@@ -283,7 +284,7 @@ public sealed class ClusterFormation
     {
         if (broken is { } before)
         {
-            throw new IOException("formation cannot go on", before);
+            throw new IOException("cluster formation cannot continue", before);
         }
 
         if (machine.Record is not { } record || ReferenceEquals(record, saved))

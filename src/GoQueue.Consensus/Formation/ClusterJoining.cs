@@ -73,7 +73,8 @@ public static class ClusterJoining
 
         if (asked.IsPassedOn || status.Leader is not { } leader || leader == transport.Self)
         {
-            return new Error(ErrorCode.MetadataUnavailable, $"node {transport.Self} does not lead the metadata quorum and knows nobody who does");
+            return new Error(ErrorCode.MetadataUnavailable,
+                $"node {transport.Self} is not the leader of the metadata quorum and knows no leader");
         }
 
         Result<SharedBuffer> answer = await transport.CallAsync(
@@ -90,7 +91,8 @@ public static class ClusterJoining
             if (before.SinceLastContact < Alive)
             {
                 return new Error(ErrorCode.PreconditionFailed,
-                    $"node {member.Node} with incarnation {before.Member.Incarnation} is alive, this one has {member.Incarnation}: two nodes with the same id, or ask again in a moment");
+                    $"node {member.Node} is running with incarnation {before.Member.Incarnation}, but the joining node has "
+                        + $"{member.Incarnation}: check for two nodes with the same id, or retry shortly");
             }
 
             Log.ReplacingDisk(log, member.Node, before.Member.Incarnation, member.Incarnation);
@@ -120,7 +122,7 @@ public static class ClusterJoining
         QuorumMember member = from.ReadMember();
         if (!from.IsAtEnd || version != Version)
         {
-            return new Error(ErrorCode.MalformedRequest, "a request to join is damaged, or of a version that this program does not know");
+            return new Error(ErrorCode.MalformedRequest, "the join request is corrupt or has an unsupported version");
         }
 
         return MemberRules.Validate(member) is { } refused ? refused : (member, isPassedOn);

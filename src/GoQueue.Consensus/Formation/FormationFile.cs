@@ -72,12 +72,13 @@ public sealed class FormationFile(ILogDirectory directory)
     {
         if (bytes.Length is < HeaderSize or > MaxSize || bytes[0] != 'G' || bytes[1] != 'Q' || bytes[3] != 'G')
         {
-            return new Error(ErrorCode.CorruptLog, $"its {bytes.Length} bytes do not begin as they should");
+            return new Error(ErrorCode.CorruptLog, $"its {bytes.Length} bytes do not start with a valid header");
         }
 
         if (bytes[2] > Format)
         {
-            return new Error(ErrorCode.CorruptLog, $"its format is version {bytes[2]}, this program reads up to {Format}: it was written by a newer version");
+            return new Error(ErrorCode.CorruptLog,
+                $"it has format version {bytes[2]} and this program supports up to {Format}: it was written by a newer version");
         }
 
         if (BinaryPrimitives.ReadUInt32BigEndian(bytes[Crc..]) != Crc32C.Compute(bytes[HeaderSize..]))
@@ -87,6 +88,6 @@ public sealed class FormationFile(ILogDirectory directory)
 
         FieldReader from = new(bytes[HeaderSize..]);
         FormationRecord? record = FormationRecord.Read(ref from);
-        return record is not null && from.IsAtEnd ? record : new Error(ErrorCode.CorruptLog, "its fields do not fit");
+        return record is not null && from.IsAtEnd ? record : new Error(ErrorCode.CorruptLog, "its fields are malformed");
     }
 }

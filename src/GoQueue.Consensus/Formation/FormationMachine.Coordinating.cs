@@ -18,7 +18,9 @@ public sealed partial class FormationMachine
 
         if (!options.IsListed)
         {
-            waitingFor = $"this node is not in the list ({string.Join(", ", options.Members.Select(member => member.Node))}), so it joins the cluster of those once that is formed";
+            waitingFor =
+                $"this node is not in the peer list ({string.Join(", ", options.Members.Select(member => member.Node))}); it joins the "
+                + "cluster after those nodes have formed it";
             return;
         }
 
@@ -31,7 +33,7 @@ public sealed partial class FormationMachine
         {
             if (!IsMine(waiting.Proposal))
             {
-                waitingFor = $"this node accepted what node {waiting.Proposal.Coordinator} proposed, and waits for its decision";
+                waitingFor = $"this node accepted the proposal of node {waiting.Proposal.Coordinator} and is waiting for its decision";
                 return;
             }
 
@@ -54,7 +56,7 @@ public sealed partial class FormationMachine
         Genesis genesis = new(options.ClusterId ?? newId().ToString("N"), set[..voters], set[voters..]) { Engine = options.Engine };
         if (genesis.Validate() is { } refused)
         {
-            waitingFor = $"the nodes that are there cannot form a cluster: {refused.Detail}";
+            waitingFor = $"the available nodes cannot form a cluster: {refused.Detail}";
             return;
         }
 
@@ -102,14 +104,14 @@ public sealed partial class FormationMachine
             NodeId[] missing = [.. options.Members.Select(member => member.Node).Where(node => !there.ContainsKey(node))];
             if (missing.Length > 0)
             {
-                waitingFor = $"waiting for nodes of the list that have not been heard: {string.Join(", ", missing)}";
+                waitingFor = $"waiting for nodes in the peer list that have not responded: {string.Join(", ", missing)}";
                 return null;
             }
         }
         else if (there.Count < options.ExpectedNodes || !there.ContainsKey(options.Self))
         {
-            waitingFor = $"{there.Count} of {options.ExpectedNodes} expected nodes are there: {string.Join(", ", there.Keys)}" +
-                (there.ContainsKey(options.Self) ? string.Empty : "; this node has not found its own address yet, give it one to advertise");
+            waitingFor = $"{there.Count} of {options.ExpectedNodes} expected nodes are available: {string.Join(", ", there.Keys)}" +
+                (there.ContainsKey(options.Self) ? string.Empty : "; this node has not found its own address yet; configure an advertised address");
             return null;
         }
 

@@ -110,7 +110,9 @@ public sealed partial class FormationMachine
         {
             if (theirs.IsDecided && theirs.Proposal.Id != Record.Proposal.Id)
             {
-                objection = $"node {view.Node} belongs to another cluster ({theirs.Genesis.ClusterId}) than this node ({Record.Genesis.ClusterId})";
+                objection =
+                    $"node {view.Node} belongs to a different cluster ({theirs.Genesis.ClusterId}) than this node "
+                    + $"({Record.Genesis.ClusterId})";
             }
         }
         else if (theirs.IsDecided)
@@ -131,15 +133,16 @@ public sealed partial class FormationMachine
     {
         if (options.ClusterId is { } given && given != theirs.Genesis.ClusterId)
         {
-            objection = $"node {view.Node} belongs to cluster {theirs.Genesis.ClusterId}, and this node was told {given}";
+            objection = $"node {view.Node} belongs to cluster {theirs.Genesis.ClusterId}, but this node is configured for {given}";
         }
         else if (IsMember(theirs.Genesis, Self))
         {
             // Every member held it on its disk before it was decided, so no record at all means that this disk lost it, and maybe its votes.
             if (Record is null)
             {
-                Fatal = $"cluster {theirs.Genesis.ClusterId} has this very data directory as a member, but the directory has no record of it: files were removed. " +
-                    "Start with an empty data directory instead; the node then joins anew";
+                Fatal =
+                    $"cluster {theirs.Genesis.ClusterId} lists this data directory as a member, but the directory has no record of the "
+                    + "cluster: files were removed. Start with an empty data directory instead; the node then rejoins";
                 return;
             }
 
@@ -154,7 +157,9 @@ public sealed partial class FormationMachine
         }
         else
         {
-            objection = $"cluster {theirs.Genesis.ClusterId} is formed; before this node can join it, node {Record!.Proposal.Coordinator} must say that it has given up its own proposal";
+            objection =
+                $"cluster {theirs.Genesis.ClusterId} is formed; this node can join it after node {Record!.Proposal.Coordinator} "
+                + "confirms that it has abandoned its own proposal";
         }
     }
 
@@ -186,15 +191,21 @@ public sealed partial class FormationMachine
 
         if (options.ClusterId is { } given && given != genesis.ClusterId)
         {
-            objection = $"node {theirs.Proposal.Coordinator} proposes cluster {genesis.ClusterId}, and this node was told {options.ClusterId}";
+            objection =
+                $"node {theirs.Proposal.Coordinator} proposes cluster {genesis.ClusterId}, but this node is configured for "
+                + $"{options.ClusterId}";
         }
         else if (options.IsStatic && !named.SequenceEqual(options.Members.Select(member => member.Node).Order()))
         {
-            objection = $"node {theirs.Proposal.Coordinator} has another list of nodes ({string.Join(", ", named)}) than this one ({string.Join(", ", options.Members.Select(member => member.Node))}); make them equal";
+            objection =
+                $"node {theirs.Proposal.Coordinator} has a different peer list ({string.Join(", ", named)}) than this node "
+                + $"({string.Join(", ", options.Members.Select(member => member.Node))}); use the same list on all nodes";
         }
         else if (!options.IsStatic && named.Length < options.ExpectedNodes)
         {
-            objection = $"node {theirs.Proposal.Coordinator} wants to begin with {named.Length} nodes, this one expects {options.ExpectedNodes}; make the settings equal";
+            objection =
+                $"node {theirs.Proposal.Coordinator} proposes a cluster of {named.Length} nodes, but this node expects "
+                + $"{options.ExpectedNodes}; use the same setting on all nodes";
         }
         else if (MayReplace(theirs))
         {

@@ -146,5 +146,6 @@ internal sealed class ReplicatedState
         }
     }
 
-    private static Error Corrupt() => new(ErrorCode.CorruptLog, "the snapshot of the metadata log cannot be used: its table of proposals is damaged");
+    private static Error Corrupt() => new(ErrorCode.CorruptLog,
+        "the snapshot of the metadata log cannot be used: its table of proposals is corrupt");
 }

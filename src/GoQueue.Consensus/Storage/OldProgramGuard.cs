@@ -25,7 +25,8 @@ internal static class OldProgramGuard
         if (directory.List().Any(static entry => !entry.IsDirectory && entry.Name.EndsWith(".log", StringComparison.Ordinal)))
         {
             throw new MetadataLogUnusableException(
-                $"the metadata in {directory.Path} was written before the first release, by a program that kept it another way, and is not read any more; nothing was changed. Move the data directory away and begin with an empty one.");
+                $"the metadata in {directory.Path} has a pre-release format that is no longer supported; nothing was changed. Move "
+                    + "the data directory away and start with an empty one.");
         }
     }
 

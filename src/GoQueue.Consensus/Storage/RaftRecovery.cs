@@ -61,7 +61,8 @@ internal sealed class RaftRecovery
         {
             if (hardState is not null && stored.Cluster != Cluster)
             {
-                throw Unusable($"it belongs to another cluster than {genesis.ClusterId}; give this node its own directory, or an empty one");
+                throw Unusable(
+                    $"it belongs to a cluster other than {genesis.ClusterId}; start this node with its own directory or an empty one");
             }
 
             if (hardState is null && isEmpty)
@@ -231,7 +232,9 @@ internal sealed class RaftRecovery
     {
         if (log.Recovery.CorruptRanges is [CorruptRange damage, ..])
         {
-            throw Unusable($"entries {damage.Start.Value + 1} to {damage.End.Value} are damaged on disk; remove this node from the cluster and add it again with an empty directory");
+            throw Unusable(
+                $"entries {damage.Start.Value + 1} to {damage.End.Value} are corrupt on disk; remove this node from the cluster and "
+                + "add it again with an empty directory");
         }
     }
 
@@ -239,7 +242,9 @@ internal sealed class RaftRecovery
     {
         if (log.StartOffset.Value > snapshot.Index)
         {
-            throw Unusable($"the newest sound snapshot ends at entry {snapshot.Index}, but the log starts behind {log.StartOffset.Value}: entries are missing");
+            throw Unusable(
+                $"the newest valid snapshot ends at entry {snapshot.Index}, but the log starts after entry {log.StartOffset.Value}: "
+                + "entries are missing");
         }
 
         if (log.StartOffset.Value == snapshot.Index)
@@ -255,7 +260,7 @@ internal sealed class RaftRecovery
     {
         if (log.StartOffset.Value > above)
         {
-            throw Unusable($"the log starts behind entry {log.StartOffset.Value} and no sound snapshot holds what was before");
+            throw Unusable($"the log starts after entry {log.StartOffset.Value} and no valid snapshot covers the earlier entries");
         }
 
         List<RaftEntry> entries = [];
@@ -317,7 +322,7 @@ internal sealed class RaftRecovery
 
                 throw Unusable(EntryRecord.IsNewer(record.Value)
                     ? $"entry {index} was written by a newer goqueue-server; start that version or a later one"
-                    : $"entry {index} of term {term} is damaged");
+                    : $"entry {index} of term {term} is corrupt");
             }
         }
     }

@@ -18,7 +18,8 @@ public sealed class MemoryBudget(long maxBytes, Func<long> buffers)
     private long others;
 
     /// <summary>The answer to who finds no room.</summary>
-    public static readonly Error Refusal = new(ErrorCode.Overloaded, "the memory that this node has for requests is in use; nothing was done");
+    public static readonly Error Refusal = new(ErrorCode.Overloaded,
+        "the node's memory budget for requests is exhausted; the request had no effect");
 
     /// <summary>For hosts that bound memory by themselves.</summary>
     public static MemoryBudget Unlimited { get; } = new(long.MaxValue, static () => 0);

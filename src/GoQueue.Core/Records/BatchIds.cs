@@ -42,7 +42,8 @@ public sealed class BatchIds : IDisposable
         HasAny |= !hash.IsNone;
         if (Count == MaxRecords)
         {
-            return new Error(ErrorCode.InvalidArgument, $"a batch of messages with ids has at most {MaxRecords} messages; send smaller ones");
+            return new Error(ErrorCode.InvalidArgument,
+                $"a batch of messages with ids is limited to {MaxRecords} messages; send smaller batches");
         }
 
         if (Count == hashes.Length)

@@ -21,8 +21,8 @@ public static class DelayHeaders
 
     /// <summary>What is wrong with a schedule key in UTF-8, or null.</summary>
     public static string? WhyNotScheduleKey(ReadOnlySpan<byte> key) =>
-        key.IsEmpty || key.Length > MaxScheduleKeyBytes ? $"a schedule key has 1 to {MaxScheduleKeyBytes} bytes, this one has {key.Length}"
-        : key.IndexOfAnyInRange((byte)0, (byte)31) >= 0 || key.Contains((byte)'/') || !Utf8.IsValid(key) ? "a schedule key is text without / and control characters"
+        key.IsEmpty || key.Length > MaxScheduleKeyBytes ? $"a schedule key must have 1 to {MaxScheduleKeyBytes} bytes, not {key.Length}"
+        : key.IndexOfAnyInRange((byte)0, (byte)31) >= 0 || key.Contains((byte)'/') || !Utf8.IsValid(key) ? "a schedule key must be text without / or control characters"
         : null;
 
     /// <summary>The schedule key of a batch with one message; empty when it has none.</summary>

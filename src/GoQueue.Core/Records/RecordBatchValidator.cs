@@ -24,7 +24,7 @@ public static class RecordBatchValidator
     {
         if (batch.Length > maxBatchBytes)
         {
-            return new Error(ErrorCode.MessageTooLarge, $"the batch has {batch.Length} bytes, {maxBatchBytes} are allowed");
+            return new Error(ErrorCode.MessageTooLarge, $"the batch has {batch.Length} bytes; the limit is {maxBatchBytes}");
         }
 
         return CheckFrame(batch)
@@ -67,7 +67,7 @@ public static class RecordBatchValidator
     {
         if (batch.Length < RecordBatchLayout.HeaderSize)
         {
-            return Corrupt($"a batch has at least {RecordBatchLayout.HeaderSize} bytes, this one has {batch.Length}");
+            return Corrupt($"a batch must have at least {RecordBatchLayout.HeaderSize} bytes, not {batch.Length}");
         }
 
         RecordBatchHeader header = new(batch);
@@ -78,7 +78,7 @@ public static class RecordBatchValidator
 
         if (header.TotalSize != batch.Length)
         {
-            return Corrupt($"the length field announces a batch of {header.TotalSize} bytes, {batch.Length} are there");
+            return Corrupt($"the length field declares a batch of {header.TotalSize} bytes, but the batch has {batch.Length}");
         }
 
         return null;
@@ -105,7 +105,7 @@ public static class RecordBatchValidator
     {
         if (header.LastOffsetDelta < 0)
         {
-            return Corrupt($"the last offset delta is {header.LastOffsetDelta}, it is 0 or more");
+            return Corrupt($"the last offset delta is {header.LastOffsetDelta}; it must be 0 or more");
         }
 
         // Compaction removes records and keeps the offsets, so the count is at most what the offsets span.
@@ -126,7 +126,8 @@ public static class RecordBatchValidator
 
         if (header.IsTransactional && (accepted & RecordBatchKinds.Transactional) == 0)
         {
-            return new Error(ErrorCode.InvalidArgument, "the batch is transactional (attributes bit 4), but no transaction is accepted here");
+            return new Error(ErrorCode.InvalidArgument,
+                "the batch is transactional (attributes bit 4), but this request does not accept transactions");
         }
 
         return header.HasLogAppendTime
@@ -138,7 +139,7 @@ public static class RecordBatchValidator
     {
         if (header.RecordCount < 1)
         {
-            return Corrupt($"the batch counts {header.RecordCount} records, at least one is needed");
+            return Corrupt($"the batch declares {header.RecordCount} records; at least one is required");
         }
 
         if (header.LastOffsetDelta != header.RecordCount - 1)
@@ -167,7 +168,7 @@ public static class RecordBatchValidator
 
         if (header.ProducerId.Value < ProducerId.None.Value)
         {
-            return new Error(ErrorCode.InvalidArgument, $"producer id {header.ProducerId} does not exist; -1 stands for none");
+            return new Error(ErrorCode.InvalidArgument, $"producer id {header.ProducerId} is invalid; use -1 for none");
         }
 
         // Without a producer id the epoch and sequence mean nothing; some clients send zeros there. In a transaction the sequence may be left to the leader.
@@ -185,7 +186,7 @@ public static class RecordBatchValidator
     {
         uint expected = new RecordBatchHeader(batch).Crc;
         uint seen = Crc32C.Compute(RecordBatchHeader.CrcCovered(batch));
-        return seen == expected ? null : Corrupt($"the batch announces CRC-32C 0x{expected:x8}, its bytes have 0x{seen:x8}");
+        return seen == expected ? null : Corrupt($"the batch declares CRC-32C 0x{expected:x8}, but the computed value is 0x{seen:x8}");
     }
 
     private static Error? CheckFreshRecords(scoped in RecordBatchReader reader, UnixMillis now, long maxDifferenceMillis, BatchIds? ids)
@@ -196,7 +197,8 @@ public static class RecordBatchValidator
         {
             if (record.OffsetDelta != index)
             {
-                return Corrupt($"record {index} has offset delta {record.OffsetDelta}, fresh batches count from 0 without gaps");
+                return Corrupt(
+                    $"record {index} has offset delta {record.OffsetDelta}; the deltas of a new batch must count from 0 without gaps");
             }
 
             if (record.Timestamp.Value < 0)
@@ -208,7 +210,8 @@ public static class RecordBatchValidator
             {
                 return new Error(
                     ErrorCode.InvalidArgument,
-                    $"record {index} has timestamp {record.Timestamp}, the server's clock is at {now}; the topic takes a difference of {maxDifferenceMillis} ms. Timestamps are milliseconds since 1970");
+                    $"record {index} has timestamp {record.Timestamp} and the server time is {now}; the topic allows a difference "
+                        + $"of {maxDifferenceMillis} ms. Timestamps are milliseconds since 1970");
             }
 
             if (ids is not null && ids.Add(record) is { } badId)

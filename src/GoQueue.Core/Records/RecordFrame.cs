@@ -39,12 +39,12 @@ internal struct RecordFrame
 
         if (bodyLength < MinSize - 1)
         {
-            return "its length is less than a record's least";
+            return "its length is below the minimum for a record";
         }
 
         if (bodyLength > bytes.Length - at)
         {
-            return "its length goes beyond the batch";
+            return "its length exceeds the batch";
         }
 
         ReadOnlySpan<byte> record = bytes[..(at + bodyLength)];
@@ -105,7 +105,7 @@ internal struct RecordFrame
             }
         }
 
-        return at == record.Length ? null : "its fields do not fill its length";
+        return at == record.Length ? null : "its fields are shorter than its length";
     }
 
     /// <summary>A length (-1 = null) and that many bytes.</summary>

@@ -55,5 +55,5 @@ public static class RecordId
 
     private static Error Refuse(int length) => new(
         ErrorCode.InvalidArgument,
-        length == 0 ? "a message id is empty: leave it out, or give one that no other message has" : $"a message id has {length} bytes, {MaxBytes} are allowed");
+        length == 0 ? "the message id is empty: omit it, or use a unique id" : $"a message id has {length} bytes, {MaxBytes} are allowed");
 }

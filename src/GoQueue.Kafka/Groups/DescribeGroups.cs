@@ -20,7 +20,7 @@ internal sealed partial class DescribeGroupsRequest
             groups[i] = new DescribeGroupsResponse.Group
             {
                 Error = error == KafkaError.GroupIdNotFound && to.Version < FirstWithMissing ? KafkaError.None : error,
-                Why = error == KafkaError.GroupIdNotFound ? $"there is no group {Groups[i]}" : null,
+                Why = error == KafkaError.GroupIdNotFound ? $"group {Groups[i]} does not exist" : null,
                 Name = Groups[i],
                 State = known is null ? "Dead" : ListGroupsRequest.StateOf(known.State),
                 ProtocolType = known is null ? string.Empty : Subscription.ProtocolType,

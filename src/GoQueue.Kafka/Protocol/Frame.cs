@@ -25,12 +25,12 @@ internal readonly record struct Frame(RequestHeader Header, Api? Api, KafkaReque
 
         if (Api.Find(header.Key) is not { } api)
         {
-            return new Frame(header, null, null, $"there is no request with the key {header.Key} here");
+            return new Frame(header, null, null, $"API key {header.Key} is not supported");
         }
 
         if (header.Version < api.Oldest || header.Version > api.Newest)
         {
-            return new Frame(header, api, null, $"{api.Key} has the versions {api.Oldest} to {api.Newest} here, not {header.Version}");
+            return new Frame(header, api, null, $"{api.Key} supports versions {api.Oldest} to {api.Newest}, not {header.Version}");
         }
 
         header = header with { ClientId = head.HeaderText() };
@@ -39,7 +39,7 @@ internal readonly record struct Frame(RequestHeader Header, Api? Api, KafkaReque
         KafkaRequest request = api.Read(ref body);
         if (body.IsBroken || head.IsBroken)
         {
-            return new Frame(header, api, null, $"a request {api.Key} {header.Version} of {bytes.Length} bytes cannot be read");
+            return new Frame(header, api, null, $"a {api.Key} request of version {header.Version} and {bytes.Length} bytes is malformed");
         }
 
         request.Keep();

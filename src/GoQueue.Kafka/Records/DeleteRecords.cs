@@ -33,7 +33,7 @@ internal sealed partial class DeleteRecordsRequest
 
     private static async Task<DeleteRecordsResponse.Partition> DeleteAsync(IPartitionRequests partitions, TopicPartition partition, long before, CancellationToken gone)
     {
-        Result<Offset> start = before < Everything ? new Error(ErrorCode.OffsetOutOfRange, "an offset is 0 or more") : await partitions.DeleteMessagesAsync(partition, new Offset(before), gone);
+        Result<Offset> start = before < Everything ? new Error(ErrorCode.OffsetOutOfRange, "the offset must be 0 or more") : await partitions.DeleteMessagesAsync(partition, new Offset(before), gone);
         return start.TryGet(out Offset first, out Error refused) ? new DeleteRecordsResponse.Partition { Index = partition.Partition.Value, LogStart = first.Value }
             : new DeleteRecordsResponse.Partition { Index = partition.Partition.Value, Error = refused.Code == ErrorCode.PreconditionFailed ? KafkaError.PolicyViolation : refused.Code.ToKafka() };
     }

@@ -162,7 +162,7 @@ internal sealed class ProduceApi(IKafkaBroker broker)
         await WriteAsync(request, to, stored, names);
         if (request.Acks == 0 && stored.Any(static one => one.Error != KafkaError.None))
         {
-            throw new IOException("a publish without an answer failed: the connection says so by its end");
+            throw new IOException("a produce request with acks=0 failed; closing the connection to notify the client");
         }
     }
 

@@ -54,7 +54,7 @@ internal sealed class RequestReader : IDisposable
             {
                 if (read.IsCompleted)
                 {
-                    Refusal = read.Buffer.IsEmpty ? null : $"its connection ended within a request, after {read.Buffer.Length} bytes";
+                    Refusal = read.Buffer.IsEmpty ? null : $"the connection closed in the middle of a request, after {read.Buffer.Length} bytes";
                     return null;
                 }
 
@@ -109,9 +109,10 @@ internal sealed class RequestReader : IDisposable
                 text[i] = (char)((size >> (8 * (text.Length - 1 - i))) & 0xFF);
             }
         });
-        Refusal = size >> 16 == 0x1603 ? "it speaks TLS, and this port has none: give the node a certificate (tls.certificate), or set security.protocol of the client to PLAINTEXT or SASL_PLAINTEXT"
-            : HttpVerbs.Contains(first) ? "it speaks HTTP, and this port is for Kafka clients; REST has http-port, gRPC has grpc-port"
-            : $"it announces a request of {size} bytes, {most} are allowed{(client.MustLogIn ? " before a login" : string.Empty)}";
+        Refusal = size >> 16 == 0x1603 ? "the client uses TLS, but this port does not: configure a certificate on the node (tls.certificate), or set the client's security.protocol to PLAINTEXT or SASL_PLAINTEXT"
+            : HttpVerbs.Contains(first) ? "the client sent HTTP to the Kafka port; use http-port for REST and grpc-port for gRPC"
+            : $"the client declared a request of {size} bytes; the limit is "
+                + $"{most}{(client.MustLogIn ? " before authentication" : string.Empty)}";
         return -1;
     }
 }

@@ -17,7 +17,7 @@ internal sealed partial class ShareGroupDescribeRequest
         {
             (KafkaError error, GroupDescription? known) = await DescribeGroupsRequest.FindAsync(Groups[i], broker, names, gone);
             groups[i] = known is not { Type: GroupType.Shared }
-                ? new ShareGroupDescribeResponse.Group { Name = Groups[i], Error = error == KafkaError.None ? KafkaError.GroupIdNotFound : error, Why = known is null ? null : $"{Groups[i]} is no share group" }
+                ? new ShareGroupDescribeResponse.Group { Name = Groups[i], Error = error == KafkaError.None ? KafkaError.GroupIdNotFound : error, Why = known is null ? null : $"{Groups[i]} is not a share group" }
                 : new ShareGroupDescribeResponse.Group
                 {
                     Name = Groups[i],

@@ -51,7 +51,8 @@ internal readonly record struct ConfigChange(string Name, byte Operation, string
     {
         if (kind != DescribeConfigsRequest.OfTopic)
         {
-            return (KafkaError.InvalidRequest, "only settings of topics are changed here; goqueue config changes those of nodes");
+            return (KafkaError.InvalidRequest,
+                "only topic settings can be changed through the Kafka protocol; use goqueue config for node settings");
         }
 
         KafkaError error = names.Find(name, AccessActions.Alter, out TopicImage? topic);
@@ -64,7 +65,7 @@ internal readonly record struct ConfigChange(string Name, byte Operation, string
         foreach (ConfigChange change in changes)
         {
             string? value = change.Operation == Unset ? TopicConfig.Find(change.Name)?.Default(topic!.Settings) : change.Value;
-            string? wrong = change.Operation is Set or Unset ? TopicConfig.Set(ref patch, change.Name, value) : $"{change.Name}: values are set or unset here, not added to or taken from";
+            string? wrong = change.Operation is Set or Unset ? TopicConfig.Set(ref patch, change.Name, value) : $"{change.Name}: only SET and DELETE are supported, not APPEND or SUBTRACT";
             if (wrong is not null)
             {
                 return (KafkaError.InvalidConfig, wrong);

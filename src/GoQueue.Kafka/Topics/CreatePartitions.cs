@@ -18,7 +18,8 @@ internal sealed partial class CreatePartitionsRequest
             KafkaError error = asked.Placements is { Length: > 0 } ? KafkaError.InvalidReplicaAssignment : names.Find(asked.Name, AccessActions.Alter, out topic);
             Error failed = error != KafkaError.None ? default
                 : !IsDryRun ? (await broker.Topics.AddPartitionsAsync(topic!.Name, asked.Total, null, gone)).Error
-                : asked.Total <= topic!.Partitions.Count ? new Error(ErrorCode.InvalidPartitionCount, $"topic {asked.Name} has {topic.Partitions.Count} partitions already")
+                : asked.Total <= topic!.Partitions.Count ? new Error(ErrorCode.InvalidPartitionCount,
+                    $"topic {asked.Name} already has {topic.Partitions.Count} partitions")
                 : default;
             topics[i] = new CreatePartitionsResponse.Topic
             {

@@ -36,7 +36,8 @@ internal sealed partial class CreateTopicsRequest
     {
         if (wanted.Placements.Length > 0)
         {
-            return (KafkaError.InvalidReplicaAssignment, "the cluster places replicas by itself; say how many (replication factor), and leave out assignments", null);
+            return (KafkaError.InvalidReplicaAssignment,
+                "manual replica assignment is not supported; specify a replication factor instead", null);
         }
 
         // Whoever creates topics this way writes to them with Kafka clients, most of which place keys so.

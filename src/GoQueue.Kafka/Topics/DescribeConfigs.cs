@@ -34,7 +34,7 @@ internal sealed partial class DescribeConfigsRequest
         return new DescribeConfigsResponse.Resource
         {
             Error = error,
-            Why = error == KafkaError.InvalidRequest ? "only topics and nodes have settings here" : null,
+            Why = error == KafkaError.InvalidRequest ? "only topics and brokers have settings" : null,
             Kind = asked.Kind,
             Name = asked.Name,
             Configs = [.. all.Where(config => asked.Keys is not { Length: > 0 } keys || keys.Contains(config.Name))],

@@ -51,7 +51,7 @@ internal sealed record TopicConfig(string Name, byte Type, Func<TopicSettings, s
     {
         if (Find(name) is not { } config)
         {
-            return $"there is no topic setting {name} here; those are {string.Join(", ", All.Select(static one => one.Name))}";
+            return $"unknown topic setting {name}; the supported settings are {string.Join(", ", All.Select(static one => one.Name))}";
         }
 
         if (config.Write(patch, value ?? string.Empty) is not { } changed)

@@ -7,6 +7,6 @@ public readonly record struct AccessDecision(bool IsAllowed, AccessRule? Rule)
     public bool IsForeign { get; init; }
 
     public override string ToString() => Rule is null
-        ? IsAllowed ? "allowed: authentication is off" : IsForeign ? "denied: it belongs to another tenant" : "denied: no rule allows it"
+        ? IsAllowed ? "allowed: authentication is off" : IsForeign ? "denied: the resource belongs to another tenant" : "denied: no ACL allows it"
         : $"{(IsAllowed ? "allowed" : "denied")}: {(Rule.Id == 0 ? "built in" : $"rule {Rule.Id}")}: {Rule}";
 }

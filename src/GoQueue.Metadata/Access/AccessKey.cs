@@ -54,7 +54,8 @@ public sealed record AccessKey
     public bool IsExpired(UnixMillis now) => !Expires.IsNone && Expires.Value <= now.Value;
 
     internal static Error? ValidateId(string id) =>
-        id.Length == IdLength && id.All(char.IsAsciiLetterOrDigit) ? null : new Error(ErrorCode.InvalidArgument, $"the id of a key has {IdLength} letters and digits, as `goqueue key list` shows it");
+        id.Length == IdLength && id.All(char.IsAsciiLetterOrDigit) ? null : new Error(ErrorCode.InvalidArgument,
+            $"a key id must have {IdLength} letters and digits, as shown by `goqueue key list`");
 
     public Error? Validate()
     {
@@ -65,7 +66,7 @@ public sealed record AccessKey
             isFine = string.CompareOrdinal(Roles[i - 1], Roles[i]) < 0;
         }
 
-        string? fault = !isFine ? $"a field of key {Id} is out of bounds" : Roles.Prepend(User).Concat(Certificate.Length > 0 ? [Certificate] : Array.Empty<string>()).Select(AccessSubject.FindFault).FirstOrDefault(static fault => fault is not null);
+        string? fault = !isFine ? $"a field of key {Id} is out of range" : Roles.Prepend(User).Concat(Certificate.Length > 0 ? [Certificate] : Array.Empty<string>()).Select(AccessSubject.FindFault).FirstOrDefault(static fault => fault is not null);
         return fault is null ? null : new Error(ErrorCode.InvalidArgument, fault);
     }
 

@@ -50,18 +50,20 @@ public sealed class AccessRegistry
     /// <summary>Codes: PreconditionFailed.</summary>
     internal Result<AccessRegistry> With(AccessChange change) => change switch
     {
-        AccessChange.AddKey { Key: var key } => keys.ContainsKey(key.Id) ? Failed($"there is a key {key.Id} already")
-            : OfCertificate(key.Certificate) is { } taken ? Failed($"certificates of {key.Certificate} stand for {taken.User} already; revoke key {taken.Id} first")
-            : keys.Count == MaxKeys ? Failed($"the cluster has {MaxKeys} keys and takes no more; revoke those that nobody uses")
+        AccessChange.AddKey { Key: var key } => keys.ContainsKey(key.Id) ? Failed($"key {key.Id} already exists")
+            : OfCertificate(key.Certificate) is { } taken ? Failed(
+                $"certificates for {key.Certificate} are already mapped to {taken.User}; revoke key {taken.Id} first")
+            : keys.Count == MaxKeys ? Failed($"the cluster has reached the limit of {MaxKeys} keys; revoke unused keys")
             : With(key),
         AccessChange.ExpireKey(var id, var at) => !keys.TryGetValue(id, out AccessKey? expiring) ? NoKey(id)
             : expiring.IsExpired(at) ? this
             : With(expiring with { Expires = at }),
         AccessChange.RemoveKey(var id) => keys.ContainsKey(id) ? new AccessRegistry(keys.Remove(id), rules, NextRule) : NoKey(id),
         AccessChange.AddRule { Rule: var rule } => Rules.Any(known => known with { Id = 0 } == rule) ? this
-            : rules.Count == MaxRules ? Failed($"the cluster has {MaxRules} rules and takes no more; one for a prefix does the work of many")
+            : rules.Count == MaxRules ? Failed(
+                $"the cluster has reached the limit of {MaxRules} ACLs; one ACL with a prefix can replace many")
             : new AccessRegistry(keys, rules.Add(NextRule, rule with { Id = NextRule }), NextRule + 1),
-        AccessChange.RemoveRule(var id) => rules.ContainsKey(id) ? new AccessRegistry(keys, rules.Remove(id), NextRule) : Failed($"there is no rule {id}"),
+        AccessChange.RemoveRule(var id) => rules.ContainsKey(id) ? new AccessRegistry(keys, rules.Remove(id), NextRule) : Failed($"ACL {id} does not exist"),
         _ => throw new InvariantViolationException($"change {change.GetType().Name} has no rule"),
     };
 
@@ -86,7 +88,7 @@ public sealed class AccessRegistry
 
     private AccessRegistry With(AccessKey key) => new(keys.SetItem(key.Id, key), rules, NextRule);
 
-    private static Result<AccessRegistry> NoKey(string id) => Failed($"there is no key {id}");
+    private static Result<AccessRegistry> NoKey(string id) => Failed($"key {id} does not exist");
 
     private static Result<AccessRegistry> Failed(string why) => new Error(ErrorCode.PreconditionFailed, why);
 }

@@ -30,14 +30,17 @@ public sealed record AccessRule
     {
         string? fault = this switch
         {
-            { Subject.IsValid: false } => AccessSubject.FindFault(Subject.Name) ?? "a rule for everyone has no name",
+            { Subject.IsValid: false } => AccessSubject.FindFault(Subject.Name) ?? "an ACL for everyone must not have a name",
             { GrantedRole: { } role } => AccessSubject.FindFault(role)
-                ?? (Subject.Kind == SubjectKind.User && !IsDenied && Actions == AccessActions.None && Resource == ResourceKind.Any && Name.Length == 0 && !IsPrefix ? null : "a role is given to a user, without a resource"),
-            _ when Actions == AccessActions.None || (Actions & ~AccessActions.All) != 0 => "a rule names what is allowed or denied: describe, publish, consume, create, alter, delete or all",
-            _ when !Enum.IsDefined(Resource) => $"there is no resource of kind {(int)Resource}",
-            _ when Resource is ResourceKind.Any or ResourceKind.Cluster && (Name.Length > 0 || !IsPrefix) => "the cluster has no name, and all resources together have none",
-            _ when Name.Length > AccessSubject.MaxLength || (Name.Length == 0 && !IsPrefix) => $"the name of the resource has {Name.Length} characters, 1 to {AccessSubject.MaxLength} are allowed",
-            _ when Name.AsSpan().IndexOfAnyExceptInRange(' ', '~') >= 0 => "the name of the resource has a character that is not printable ASCII, which no resource has",
+                ?? (Subject.Kind == SubjectKind.User && !IsDenied && Actions == AccessActions.None && Resource == ResourceKind.Any && Name.Length == 0 && !IsPrefix ? null : "a role must be assigned to a user, without a resource"),
+            _ when Actions == AccessActions.None || (Actions & ~AccessActions.All) != 0 =>
+                "an ACL must specify the operations to allow or deny: describe, publish, consume, create, alter, delete or all",
+            _ when !Enum.IsDefined(Resource) => $"unknown resource type {(int)Resource}",
+            _ when Resource is ResourceKind.Any or ResourceKind.Cluster && (Name.Length > 0 || !IsPrefix) =>
+                "an ACL for the cluster or for all resources must not have a resource name",
+            _ when Name.Length > AccessSubject.MaxLength || (Name.Length == 0 && !IsPrefix) =>
+                $"the resource name must have 1 to {AccessSubject.MaxLength} characters, not {Name.Length}",
+            _ when Name.AsSpan().IndexOfAnyExceptInRange(' ', '~') >= 0 => "the resource name must consist of printable ASCII characters",
             _ => null,
         };
         return fault is null ? null : new Error(ErrorCode.InvalidArgument, fault);

@@ -18,7 +18,7 @@ public readonly record struct AccessSubject(SubjectKind Kind, string Name)
         null or "" => "the name is empty",
         { Length: > MaxLength } => $"the name has {name.Length} characters, at most {MaxLength} are allowed",
         _ when char.IsWhiteSpace(name[0]) || char.IsWhiteSpace(name[^1]) => "the name begins or ends with a space",
-        _ when name.Any(static c => char.IsControl(c) || char.IsSurrogate(c) || c is '\u2028' or '\u2029') => "the name has a character that cannot be printed on a line",
+        _ when name.Any(static c => char.IsControl(c) || char.IsSurrogate(c) || c is '\u2028' or '\u2029') => "the name contains a non-printable character",
         _ => null,
     };
 

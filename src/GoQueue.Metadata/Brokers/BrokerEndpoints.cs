@@ -25,7 +25,8 @@ public sealed record Endpoint(string Host, int Port)
     public Error? Validate() =>
         Host is { Length: >= 1 and <= MaxHostLength } && Ascii.IsValid(Host) && Port is >= 0 and <= 65535
             ? null
-            : new Error(ErrorCode.InvalidArgument, $"an endpoint has a host of 1 to {MaxHostLength} ASCII characters and a port up to 65535, not '{this}'");
+            : new Error(ErrorCode.InvalidArgument,
+                $"an endpoint must have a host of 1 to {MaxHostLength} ASCII characters and a port up to 65535, not '{this}'");
 
     /// <summary>As clients use it.</summary>
     public override string ToString() => HostPort.Text(Host, Port);

@@ -13,7 +13,7 @@ public static class ClusterName
     {
         if (string.IsNullOrEmpty(id) || id.Length > MaxLength)
         {
-            return new Error(ErrorCode.InvalidArgument, $"a {what} has 1 to {MaxLength} characters, this one has {id?.Length ?? 0}");
+            return new Error(ErrorCode.InvalidArgument, $"a {what} must have 1 to {MaxLength} characters, not {id?.Length ?? 0}");
         }
 
         foreach (char c in id)

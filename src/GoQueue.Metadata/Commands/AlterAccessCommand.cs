@@ -13,7 +13,7 @@ public sealed record AlterAccessCommand(IReadOnlyList<AccessChange> Changes, boo
     {
         if (Changes.Count is 0 or > MaxChanges)
         {
-            return new Error(ErrorCode.InvalidArgument, $"a change of access has 1 to {MaxChanges} parts, this one {Changes.Count}");
+            return new Error(ErrorCode.InvalidArgument, $"an access change must have 1 to {MaxChanges} entries, not {Changes.Count}");
         }
 
         foreach (AccessChange change in Changes)
@@ -46,7 +46,7 @@ public abstract record AccessChange
     /// <summary>The key counts until then, or as long as before when that is shorter. Precondition: it exists.</summary>
     public sealed record ExpireKey(string Id, UnixMillis At) : AccessChange
     {
-        internal override Error? Validate() => AccessKey.ValidateId(Id) ?? (At.Value >= 0 ? null : new Error(ErrorCode.InvalidArgument, "a key expires at a time"));
+        internal override Error? Validate() => AccessKey.ValidateId(Id) ?? (At.Value >= 0 ? null : new Error(ErrorCode.InvalidArgument, "the expiry time of the key is invalid"));
     }
 
     /// <summary>Precondition: the key exists.</summary>
@@ -58,12 +58,12 @@ public abstract record AccessChange
     /// <summary>The state gives it its id. The same rule once more is fine and changes nothing.</summary>
     public sealed record AddRule(AccessRule Rule) : AccessChange
     {
-        internal override Error? Validate() => Rule.Id == 0 ? Rule.Validate() : new Error(ErrorCode.InvalidArgument, "a new rule has no id yet");
+        internal override Error? Validate() => Rule.Id == 0 ? Rule.Validate() : new Error(ErrorCode.InvalidArgument, "a new ACL must not have an id");
     }
 
     /// <summary>Precondition: the rule exists.</summary>
     public sealed record RemoveRule(long Id) : AccessChange
     {
-        internal override Error? Validate() => Id > 0 ? null : new Error(ErrorCode.InvalidArgument, $"no rule has the id {Id}; they count from 1");
+        internal override Error? Validate() => Id > 0 ? null : new Error(ErrorCode.InvalidArgument, $"ACL id {Id} is invalid; ids start at 1");
     }
 }

@@ -17,7 +17,7 @@ public sealed record AlterPartitionsCommand(IReadOnlyList<PartitionChange> Chang
     {
         if (Changes.Count is < 1 or > MaxChanges)
         {
-            return new Error(ErrorCode.InvalidArgument, $"1 to {MaxChanges} partitions change at once, not {Changes.Count}");
+            return new Error(ErrorCode.InvalidArgument, $"a request must change 1 to {MaxChanges} partitions, not {Changes.Count}");
         }
 
         for (int i = 0; i < Changes.Count; i++)

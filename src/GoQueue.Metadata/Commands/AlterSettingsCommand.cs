@@ -23,7 +23,7 @@ public sealed record AlterSettingsCommand(NodeId? Node, IReadOnlyList<SettingCha
 
         if (Changes.Count is 0 or > MaxChanges)
         {
-            return new Error(ErrorCode.InvalidArgument, $"a change of settings names 1 to {MaxChanges} of them, this one {Changes.Count}");
+            return new Error(ErrorCode.InvalidArgument, $"a request must change 1 to {MaxChanges} settings, not {Changes.Count}");
         }
 
         for (int i = 0; i < Changes.Count; i++)
@@ -35,12 +35,13 @@ public sealed record AlterSettingsCommand(NodeId? Node, IReadOnlyList<SettingCha
 
             if (Changes[i].Value is { } value && !IsValue(value))
             {
-                return new Error(ErrorCode.InvalidArgument, $"the value of setting {Changes[i].Key} is not 1 to {MaxValueLength} printable ASCII characters");
+                return new Error(ErrorCode.InvalidArgument,
+                    $"the value of setting {Changes[i].Key} must have 1 to {MaxValueLength} printable ASCII characters");
             }
 
             if (i > 0 && string.CompareOrdinal(Changes[i - 1].Key, Changes[i].Key) >= 0)
             {
-                return new Error(ErrorCode.InvalidArgument, $"setting {Changes[i].Key} is named twice, or out of order");
+                return new Error(ErrorCode.InvalidArgument, $"setting {Changes[i].Key} is duplicated or out of order");
             }
         }
 
@@ -50,7 +51,7 @@ public sealed record AlterSettingsCommand(NodeId? Node, IReadOnlyList<SettingCha
     internal static Error? ValidateKey(string key) =>
         key.Length is > 0 and <= MaxKeyLength && key.All(static c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '.' or '-')
             ? null
-            : new Error(ErrorCode.InvalidArgument, $"the key of a setting has 1 to {MaxKeyLength} of a-z 0-9 . -");
+            : new Error(ErrorCode.InvalidArgument, $"a setting key must have 1 to {MaxKeyLength} characters from a-z 0-9 . -");
 
     internal static bool IsValue(string value) => value.Length is > 0 and <= MaxValueLength && value.All(static c => c is >= ' ' and <= '~');
 }

@@ -23,7 +23,7 @@ public abstract record TenantChange
     public sealed record Create(string Name, UnixMillis At) : TenantChange
     {
         internal override Error? Validate() =>
-            TenantName.Validate(Name) ?? (Name != TenantName.Default && !At.IsNone ? null : new Error(ErrorCode.InvalidArgument, $"the tenant {TenantName.Default} is always there"));
+            TenantName.Validate(Name) ?? (Name != TenantName.Default && !At.IsNone ? null : new Error(ErrorCode.InvalidArgument, $"the tenant {TenantName.Default} always exists"));
     }
 
     /// <summary>Preconditions: it exists, and nothing is left of it.</summary>

@@ -60,7 +60,8 @@ public static class CommandLevel
         string[] old = [.. image.Brokers.Where(broker => levelOf(broker.Node) is not { } level || level <= image.Level).Select(static broker => broker.Node.Value)];
         return new Error(
             ErrorCode.InvalidArgument,
-            $"older nodes of the cluster cannot read this: it works once every node runs this release of goqueue-server{(old.Length > 0 ? $"; upgrade {string.Join(", ", old)}" : string.Empty)}");
+            "older nodes in the cluster do not support this operation: it is available once every node runs this release of "
+                + $"goqueue-server{(old.Length > 0 ? $"; upgrade {string.Join(", ", old)}" : string.Empty)}");
     }
 
     /// <summary>Nothing is set that came with level 1.</summary>

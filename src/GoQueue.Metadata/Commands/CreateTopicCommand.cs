@@ -17,5 +17,5 @@ public sealed record CreateTopicCommand(TopicId Id, string Name, TopicSettings S
 
     public override Error? Validate() =>
         TopicIds.Validate(Id) ?? TopicName.ValidateQualified(Name) ?? Settings.Validate() ?? PartitionLayout.Validate(Partitions)
-        ?? (Creator.IsValid ? null : new Error(ErrorCode.InvalidArgument, "who makes a topic has a name that a quota can have, or none"));
+        ?? (Creator.IsValid ? null : new Error(ErrorCode.InvalidArgument, "the name of the topic's creator is not a valid quota subject"));
 }

@@ -8,5 +8,5 @@ namespace GoQueue.Metadata.Commands;
 public sealed record DeleteSchemasCommand(string Subject, int Version, bool IsPermanent) : MetadataCommand
 {
     public override Error? Validate() => SubjectName.Validate(Subject) is { } refused ? refused
-        : Version >= 0 ? null : new Error(ErrorCode.InvalidArgument, $"there is no version {Version} of a schema");
+        : Version >= 0 ? null : new Error(ErrorCode.InvalidArgument, $"schema version {Version} is invalid");
 }

@@ -218,13 +218,13 @@ public static partial class MetadataCommandCodec
         short newest = NewestVersion((CommandType)type);
         if (version < 1 || version > newest)
         {
-            return Newer($"metadata command {(CommandType)type} has version {version}, this program knows 1 to {newest}");
+            return Newer($"metadata command {(CommandType)type} has version {version}; this program supports 1 to {newest}");
         }
 
         MetadataCommand command = ReadFields((CommandType)type, version, ref from);
         if (command is FormClusterCommand { Level: > FormatLevel.Newest } or RaiseLevelCommand { Level: > FormatLevel.Newest } && from.IsAtEnd)
         {
-            return Newer($"the cluster is at a format level above {FormatLevel.Newest}, the highest of this program");
+            return Newer($"the cluster's format level is above {FormatLevel.Newest}, the highest that this program supports");
         }
 
         return from.IsAtEnd ? command : new Error(ErrorCode.CorruptLog, $"the fields of metadata command {(CommandType)type} do not fit its {bytes.Length} bytes");

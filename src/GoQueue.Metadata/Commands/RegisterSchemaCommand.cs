@@ -23,7 +23,7 @@ public sealed record RegisterSchemaCommand(
 
     public override Error? Validate() =>
         SubjectName.Validate(Subject) is { } refused ? refused
-        : SchemaImage.WhyNot(Fingerprint, Type, Text, References) is { } why ? new Error(Text.Length > SchemaImage.MaxTextLength ? ErrorCode.SchemaTooLarge : ErrorCode.InvalidSchema, "the schema cannot be kept: " + why)
+        : SchemaImage.WhyNot(Fingerprint, Type, Text, References) is { } why ? new Error(Text.Length > SchemaImage.MaxTextLength ? ErrorCode.SchemaTooLarge : ErrorCode.InvalidSchema, "the schema cannot be stored: " + why)
         : ExpectedRevision < 0 || Id < 0 || SubjectVersion < 0 ? new Error(ErrorCode.InvalidArgument, $"a schema cannot have the id {Id} or the version {SubjectVersion}")
         : null;
 }

@@ -11,5 +11,6 @@ public sealed record SetReassignmentRateCommand(long BytesPerSecond) : MetadataC
 
     public override Error? Validate() => BytesPerSecond is 0 or >= MinBytesPerSecond
         ? null
-        : new Error(ErrorCode.InvalidArgument, $"a reassignment rate of {BytesPerSecond} bytes/s: use 0 for no bound or at least {MinBytesPerSecond}");
+        : new Error(ErrorCode.InvalidArgument,
+            $"a reassignment rate of {BytesPerSecond} bytes/s: use 0 for no limit or at least {MinBytesPerSecond}");
 }

@@ -16,7 +16,8 @@ public sealed record SetSchemaSettingCommand(string Subject, SchemaSetting Setti
             SchemaSetting.Mode => Enum.IsDefined((SchemaMode)Value) && (Subject.Length == 0 || Value != (int)SchemaMode.ReadOnlyOverride),
             _ => false,
         };
-        return !isFine || !Enum.IsDefined(Setting) ? new Error(ErrorCode.InvalidArgument, $"{Setting} {Value} is not a setting of schemas")
+        return !isFine || !Enum.IsDefined(Setting) ? new Error(ErrorCode.InvalidArgument,
+            $"{Setting} {Value} is not a valid schema registry setting")
             : Subject.Length == 0 ? null : SubjectName.Validate(Subject);
     }
 }

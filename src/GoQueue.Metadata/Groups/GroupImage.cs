@@ -103,8 +103,10 @@ public sealed record GroupImage
         }
 
         return !isId
-            ? new Error(ErrorCode.UnknownMember, $"group {Name} has no member '{id}'; join to get an id")
-            : new Error(ErrorCode.FencedMember, $"member {id} left group {Name}, was not heard of in time, or had to let go for a reset; stop reading and join again");
+            ? new Error(ErrorCode.UnknownMember, $"group {Name} has no member '{id}'; join the group to get a member id")
+            : new Error(ErrorCode.FencedMember,
+                $"member {id} left group {Name}, missed its session timeout, or was removed for an offset reset; stop reading and join "
+                + "again");
     }
 
     /// <summary>Who has the partition; nobody when the group does not read it.</summary>

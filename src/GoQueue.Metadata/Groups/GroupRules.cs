@@ -50,7 +50,9 @@ internal static class GroupRules
 
         if (before.Members.Count - command.Left.Count + command.Joined.Count > GroupImage.MaxMembers)
         {
-            return Refused($"group {before.Name} has {before.Members.Count} members, {command.Joined.Count} more would be more than {GroupImage.MaxMembers}");
+            return Refused(
+                $"group {before.Name} has {before.Members.Count} members; adding {command.Joined.Count} would exceed the limit of "
+                + $"{GroupImage.MaxMembers}");
         }
 
         HashSet<int> left = [.. command.Left];
@@ -59,13 +61,13 @@ internal static class GroupRules
         {
             if (!joins.Add(member.JoinId) || (before.TryGetMember(member.JoinId, out MemberImage? same) && !left.Contains(same.Id.Number)))
             {
-                return Refused($"member {member.Id} of group {before.Name} has joined already");
+                return Refused($"member {member.Id} has already joined group {before.Name}");
             }
         }
 
         HashSet<string> instances = [.. command.Joined.Count == 0 ? [] : before.Members.Where(member => !left.Contains(member.Id.Number)).Select(member => member.InstanceId).OfType<string>()];
         return command.Joined.FirstOrDefault(member => member.InstanceId is not null && !instances.Add(member.InstanceId)) is { } second
-            ? new Error(ErrorCode.DuplicateInstance, $"group {before.Name} has a member with the instance id {second.InstanceId}")
+            ? new Error(ErrorCode.DuplicateInstance, $"group {before.Name} already has a member with the instance id {second.InstanceId}")
             : null;
     }
 

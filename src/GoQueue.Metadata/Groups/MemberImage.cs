@@ -49,7 +49,7 @@ public sealed record MemberImage
 
         if (Topics.Count > MaxTopics)
         {
-            return new Error(ErrorCode.InvalidArgument, $"a member reads 1 to {MaxTopics} topics, not {Topics.Count}");
+            return new Error(ErrorCode.InvalidArgument, $"a member must subscribe to 1 to {MaxTopics} topics, not {Topics.Count}");
         }
 
         for (int i = 0; i < Topics.Count; i++)
@@ -71,6 +71,8 @@ public sealed record MemberImage
             && SessionTimeout >= MinSessionTimeout
             && SessionTimeout <= MaxSessionTimeout
             && SessionTimeout.Ticks % TimeSpan.TicksPerMillisecond == 0;
-        return fits ? null : new Error(ErrorCode.InvalidArgument, $"a member has a session time-out of {MinSessionTimeout.TotalSeconds} s to {MaxSessionTimeout.TotalMinutes} min and a host name of ASCII characters, not {SessionTimeout.TotalSeconds} s and '{ClientHost}'");
+        return fits ? null : new Error(ErrorCode.InvalidArgument,
+            $"a member needs a session timeout of {MinSessionTimeout.TotalSeconds} s to {MaxSessionTimeout.TotalMinutes} min and an "
+            + $"ASCII host name, not {SessionTimeout.TotalSeconds} s and '{ClientHost}'");
     }
 }

@@ -26,10 +26,10 @@ public static class ImageDifference
     /// <param name="after">Follows from <paramref name="before"/>.</param>
     public static IReadOnlyList<PlannedChange> Between(MetadataImage before, MetadataImage after) =>
     [
-        .. Compare(before.BrokerRegistry, after.BrokerRegistry, static registry => registry.InOrder.Select(static broker => ($"node {broker.Node}", (string?)(broker.IsDraining ? "to be emptied" : "in use")))),
+        .. Compare(before.BrokerRegistry, after.BrokerRegistry, static registry => registry.InOrder.Select(static broker => ($"node {broker.Node}", (string?)(broker.IsDraining ? "draining" : "active")))),
         .. Topics(before, after),
         .. Losses(before, after),
-        .. Compare(before, after, static image => [("bytes/s of moving replicas", image.ReassignmentBytesPerSecond == 0 ? null : Text(image.ReassignmentBytesPerSecond))]),
+        .. Compare(before, after, static image => [("reassignment throttle in bytes/s", image.ReassignmentBytesPerSecond == 0 ? null : Text(image.ReassignmentBytesPerSecond))]),
         .. Compare(before.Settings, after.Settings, static settings => settings.Select(static setting => (setting.Node is { } node ? $"{setting.Key} of node {node}" : setting.Key, (string?)setting.Value))),
         .. Compare(before.Access, after.Access, Of),
         .. Compare(before.Tenants, after.Tenants, static tenants => tenants.All.Select(static tenant => ($"tenant {tenant.Name}", (string?)"there"))),
@@ -56,12 +56,12 @@ public static class ImageDifference
     private static IEnumerable<PlannedChange> Losses(MetadataImage before, MetadataImage after) => after.Events.Where(loss => loss.Version > before.Version).Select(loss => new PlannedChange(
         $"acknowledged messages of {(after.TryGetTopic(loss.Partition.Topic, out TopicImage? topic) ? topic.Name : loss.Partition.Topic)}/{loss.Partition.Partition}",
         "kept",
-        $"lost, as far as {loss.Leader} lacks them"));
+        $"lost if {loss.Leader} does not have them"));
 
     private static IEnumerable<(string, string?)> Of(TopicImage topic) => topic.Partitions.SelectMany(partition => new (string, string?)[]
     {
         ($"replicas of {topic.Name}/{partition.Index}", string.Join(", ", partition.Target)),
-        ($"leader of {topic.Name}/{partition.Index}", partition.Leader?.ToString() ?? "nobody"),
+        ($"leader of {topic.Name}/{partition.Index}", partition.Leader?.ToString() ?? "none"),
         ($"share of keys of {topic.Name}/{partition.Index}", ShareOf(topic, partition)),
     });
 
@@ -79,13 +79,13 @@ public static class ImageDifference
 
     private static IEnumerable<(string, string?)> Of(SchemaRegistry schemas) =>
     [
-        ("compatibility of all other subjects", SchemaNames.Of(schemas.Compatibility)),
-        ("mode of all other subjects", schemas.Mode.ToString()),
+        ("default compatibility", SchemaNames.Of(schemas.Compatibility)),
+        ("default mode", schemas.Mode.ToString()),
         .. schemas.All.SelectMany(static subject => new (string, string?)[]
         {
             ($"compatibility of {subject.Name}", subject.Compatibility is { } level ? SchemaNames.Of(level) : null),
             ($"mode of {subject.Name}", subject.Mode?.ToString()),
-        }.Concat(subject.Versions.Select(version => ($"version {version.Version} of {subject.Name}", (string?)(version.IsDeleted ? "deleted, and found by its id" : "in use"))))),
+        }.Concat(subject.Versions.Select(version => ($"version {version.Version} of {subject.Name}", (string?)(version.IsDeleted ? "soft-deleted, still readable by id" : "active"))))),
     ];
 
     /// <summary>What is there in both stands in the order of the first, what is new behind it.</summary>

@@ -69,12 +69,14 @@ public static class PartitionPolicy
     {
         if (!partition.Replicas.Contains(to))
         {
-            return new Error(ErrorCode.InvalidArgument, $"{to} is no replica of partition {partition.Index} of topic {topic.Name}, whose replicas are {partition.Replicas}");
+            return new Error(ErrorCode.InvalidArgument,
+                $"{to} is not a replica of partition {partition.Index} of topic {topic.Name}, whose replicas are {partition.Replicas}");
         }
 
         if (!view.MayLead(to))
         {
-            return new Error(ErrorCode.PreconditionFailed, $"{to} is not there to lead partition {partition.Index} of topic {topic.Name}");
+            return new Error(ErrorCode.PreconditionFailed,
+                $"{to} is not available to lead partition {partition.Index} of topic {topic.Name}");
         }
 
         if (partition.InSync.Contains(to))

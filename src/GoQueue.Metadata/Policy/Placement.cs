@@ -27,12 +27,14 @@ public static class Placement
 
         if (brokers.Count < replicationFactor)
         {
-            return new Error(ErrorCode.InvalidReplicationFactor, $"{replicationFactor} replicas need as many brokers that take new ones; there are {brokers.Count}");
+            return new Error(ErrorCode.InvalidReplicationFactor,
+                $"a replication factor of {replicationFactor} requires as many brokers that accept new replicas; the cluster has "
+                + $"{brokers.Count}");
         }
 
         if (usable == 0)
         {
-            return new Error(ErrorCode.MetadataUnavailable, "no broker is there to lead new partitions; repeat");
+            return new Error(ErrorCode.MetadataUnavailable, "no broker is available to lead new partitions; retry");
         }
 
         Placer placer = new(image, brokers, seed);

@@ -84,7 +84,9 @@ public sealed class ReassignmentPlan
             {
                 if (LeastLoaded(kept, without) is not { } node)
                 {
-                    return new Error(ErrorCode.InvalidReplicationFactor, $"partition {partition.Index} of topic {topic.Name} needs {count} brokers that take new replicas; there are {loads.Brokers.Count(broker => broker.Node != without)}");
+                    return new Error(ErrorCode.InvalidReplicationFactor,
+                        $"partition {partition.Index} of topic {topic.Name} requires {count} brokers that accept new replicas; the "
+                        + $"cluster has {loads.Brokers.Count(broker => broker.Node != without)}");
                 }
 
                 kept = kept.With(node);

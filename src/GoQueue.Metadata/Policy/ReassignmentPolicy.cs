@@ -22,7 +22,7 @@ public static class ReassignmentPolicy
         {
             if (!view.Image.TryGetBroker(node, out _))
             {
-                return new Error(ErrorCode.UnknownNode, $"no broker {node} is registered");
+                return new Error(ErrorCode.UnknownNode, $"broker {node} is not registered");
             }
         }
 
@@ -39,7 +39,9 @@ public static class ReassignmentPolicy
         }
 
         return assignment.Replicas.Count > PartitionImage.MaxReplicas
-            ? new Error(ErrorCode.InvalidReplicationFactor, $"partition {partition.Index} of topic {topic.Name} would have {assignment.Replicas.Count} replicas on the way")
+            ? new Error(ErrorCode.InvalidReplicationFactor,
+                $"partition {partition.Index} of topic {topic.Name} would have {assignment.Replicas.Count} replicas during the "
+                + "reassignment")
             : Change(topic, partition, assignment, view);
     }
 
@@ -54,7 +56,8 @@ public static class ReassignmentPolicy
 
         NodeList original = partition.Replicas.Without(partition.Adding);
         return original.Count == 0
-            ? new Error(ErrorCode.PreconditionFailed, $"partition {partition.Index} of topic {topic.Name} has no replica but those being added")
+            ? new Error(ErrorCode.PreconditionFailed,
+                $"partition {partition.Index} of topic {topic.Name} has only replicas that are still being added")
             : Change(topic, partition, new ReplicaAssignment(original, NodeList.Empty, NodeList.Empty), view);
     }
 
@@ -80,7 +83,8 @@ public static class ReassignmentPolicy
         NodeList inSync = assignment.Replicas.Where(partition.InSync.Contains);
         if (inSync.Count == 0 && partition.InSync.Count > 0)
         {
-            return new Error(ErrorCode.PreconditionFailed, $"partition {partition.Index} of topic {topic.Name} would lose every replica in sync: {partition.InSync}");
+            return new Error(ErrorCode.PreconditionFailed,
+                $"partition {partition.Index} of topic {topic.Name} would lose all in-sync replicas: {partition.InSync}");
         }
 
         NodeId? leader = partition.Leader;
@@ -89,7 +93,8 @@ public static class ReassignmentPolicy
             leader = PartitionPolicy.ElectInSync(partition with { Replicas = assignment.Replicas, Removing = assignment.Removing }, inSync, view, mayDrain: true);
             if (leader is null)
             {
-                return new Error(ErrorCode.PreconditionFailed, $"nobody of {inSync} may lead partition {partition.Index} of topic {topic.Name} now");
+                return new Error(ErrorCode.PreconditionFailed,
+                    $"none of {inSync} is currently eligible to lead partition {partition.Index} of topic {topic.Name}");
             }
         }
 

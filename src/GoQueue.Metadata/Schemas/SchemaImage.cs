@@ -27,9 +27,9 @@ public sealed record SchemaImage
 
     /// <summary>Null when such a schema can be.</summary>
     internal static string? WhyNot(Guid fingerprint, SchemaType type, string text, IReadOnlyList<SchemaReference> references) =>
-        fingerprint == Guid.Empty || !Enum.IsDefined(type) ? "its type or fingerprint is not one"
+        fingerprint == Guid.Empty || !Enum.IsDefined(type) ? "its type or fingerprint is invalid"
         : text.Length is 0 or > MaxTextLength || !SubjectName.IsText(text) ? $"it has {text.Length} characters; use 1 to {MaxTextLength}, in valid Unicode"
-        : references.Count > MaxReferences ? $"it has {references.Count} references; at most {MaxReferences} are taken"
+        : references.Count > MaxReferences ? $"it has {references.Count} references; the limit is {MaxReferences}"
         : references.Any(static reference => !IsFine(reference)) ? "a reference has no name, subject or version"
         : null;
 

@@ -12,9 +12,13 @@ public static class SubjectName
 
     /// <summary>Null for a name that a subject can have.</summary>
     public static Error? Validate(string name) =>
-        name.Length is 0 or > MaxLength ? new Error(ErrorCode.InvalidSubject, $"the name of a subject has 1 to {MaxLength} characters, this one {name.Length}")
-        : name.Any(char.IsControl) || !IsText(name) ? new Error(ErrorCode.InvalidSubject, "the name of a subject has a control character or half of a surrogate pair")
-        : name.StartsWith(ContextMark, StringComparison.Ordinal) ? new Error(ErrorCode.InvalidSubject, $"subject '{name}' names a context; this registry has the default one alone: leave out what is between the colons")
+        name.Length is 0 or > MaxLength ? new Error(ErrorCode.InvalidSubject,
+            $"a subject name must have 1 to {MaxLength} characters, not {name.Length}")
+        : name.Any(char.IsControl) || !IsText(name) ? new Error(ErrorCode.InvalidSubject,
+            "the subject name contains a control character or an unpaired surrogate")
+        : name.StartsWith(ContextMark, StringComparison.Ordinal) ? new Error(ErrorCode.InvalidSubject,
+            $"subject '{name}' specifies a context, but this registry supports only the default context: omit the part between the "
+            + "colons")
         : null;
 
     /// <summary>Whether it survives UTF-8: it has no half of a surrogate pair.</summary>

@@ -98,7 +98,8 @@ internal static class MetadataSnapshotCodec
         {
             return new Error(
                 ErrorCode.UnsupportedBatchVersion,
-                $"the metadata snapshot has format version {snapshot[3]}, this program knows {OldestVersion} to {Version}; start the goqueue-server version that wrote it or a later one");
+                $"the metadata snapshot has format version {snapshot[3]} and this program supports {OldestVersion} to {Version}; "
+                    + "start the goqueue-server version that wrote it or a later one");
         }
 
         if (BinaryPrimitives.ReadUInt32BigEndian(snapshot[4..]) != Crc32C.Compute(snapshot[HeaderSize..]))

@@ -31,10 +31,11 @@ public sealed record Quota
     /// <summary>The refusal of whatever would be more than a limit.</summary>
     public static Error Exceeded(QuotaSubject subject, QuotaResource resource, long limit, long used) => new(
         ErrorCode.QuotaExceeded,
-        $"{subject} may have {limit} {resource.Name()} and has {used}, so this is more than its quota allows; {resource.WayOut()}, or ask an admin for more (goqueue tenant set-quota)");
+        $"{subject} has a quota of {limit} {resource.Name()} and uses {used}, so this request exceeds the quota; "
+            + $"{resource.WayOut()}, or ask an admin to raise the quota (goqueue tenant set-quota)");
 
     /// <summary>Null when these can be limits.</summary>
-    public Error? Validate() => limits.Any(static limit => limit < 0) ? new Error(ErrorCode.InvalidArgument, "a limit is 0 or more, and 0 is none") : null;
+    public Error? Validate() => limits.Any(static limit => limit < 0) ? new Error(ErrorCode.InvalidArgument, "a limit must be 0 or more; 0 means unlimited") : null;
 
     /// <summary>Whether it limits what only tenants could have in the first version of the format.</summary>
     internal bool HasStocksOf(QuotaSubject subject) => subject.Kind != QuotaKind.Tenant && Limits.Any(static limit => limit.Key >= QuotaResource.Topics);
@@ -54,7 +55,8 @@ public readonly record struct QuotaSubject(QuotaKind Kind, string Name) : ICompa
     public Error? Validate() =>
         Kind == QuotaKind.Tenant ? TenantName.Validate(Name)
         : Enum.IsDefined(Kind) && Name.Length is > 0 and <= MaxLength && Name.AsSpan().IndexOfAnyExceptInRange(' ', '~') < 0 ? null
-        : new Error(ErrorCode.InvalidArgument, $"a quota is for a tenant, or for a user or client whose name has 1 to {MaxLength} printable ASCII characters");
+        : new Error(ErrorCode.InvalidArgument,
+            $"a quota applies to a tenant, or to a user or client whose name has 1 to {MaxLength} printable ASCII characters");
 }
 
 /// <summary>Numbers are part of the format.</summary>

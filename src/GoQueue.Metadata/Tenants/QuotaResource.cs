@@ -54,10 +54,10 @@ public static class QuotaResources
 
     internal static string WayOut(this QuotaResource resource) => resource switch
     {
-        QuotaResource.Connections => "close or share some",
+        QuotaResource.Connections => "close or share connections",
         QuotaResource.StoredBytes => "delete topics or shorten their retention",
-        QuotaResource.OpenTransactions => "end some",
-        QuotaResource.DelayedMessages => "cancel some or wait until they are delivered",
-        _ => "delete some",
+        QuotaResource.OpenTransactions => "commit or abort open transactions",
+        QuotaResource.DelayedMessages => "cancel delayed messages or wait for their delivery",
+        _ => "delete unused resources",
     };
 }

@@ -16,7 +16,8 @@ public static class TenantName
     public const char Separator = '/';
 
     /// <summary>Null when the name is fine, else the refusal.</summary>
-    public static Error? Validate(string? name) => name is not null && IsOne(name) ? null : new Error(ErrorCode.InvalidArgument, $"the name of a tenant has 1 to {MaxLength} of a-z 0-9 -");
+    public static Error? Validate(string? name) => name is not null && IsOne(name) ? null : new Error(ErrorCode.InvalidArgument,
+        $"a tenant name must have 1 to {MaxLength} characters from a-z 0-9 -");
 
     /// <summary>The tenant that stands before a name; null when none does.</summary>
     public static string? Of(string name) => name.IndexOf(Separator) is var end and > 0 && IsOne(name.AsSpan(0, end)) ? name[..end] : null;

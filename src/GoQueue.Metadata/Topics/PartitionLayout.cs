@@ -30,7 +30,8 @@ public static class PartitionLayout
 
     /// <summary>Null when a topic may have so many partitions, else the refusal.</summary>
     public static Error? ValidateCount(int count) =>
-        count is >= 1 and <= MaxPartitions ? null : new Error(ErrorCode.InvalidPartitionCount, $"a topic has 1 to {MaxPartitions} partitions, not {count}");
+        count is >= 1 and <= MaxPartitions ? null : new Error(ErrorCode.InvalidPartitionCount,
+            $"a topic must have 1 to {MaxPartitions} partitions, not {count}");
 
     /// <summary>Null when the layout is whole, else the refusal.</summary>
     public static Error? Validate(IReadOnlyList<PartitionImage> partitions)

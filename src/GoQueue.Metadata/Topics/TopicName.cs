@@ -30,7 +30,7 @@ public static class TopicName
 
         if (name is "." or "..")
         {
-            return $"'.' and '..' are not {kind} names";
+            return $"'.' and '..' are not valid {kind} names";
         }
 
         for (int i = 0; i < name.Length; i++)

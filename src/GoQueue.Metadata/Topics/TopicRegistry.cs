@@ -83,13 +83,14 @@ internal sealed class TopicRegistry
         if (Spellings.TryGetValue(name, out string? spelling))
         {
             return new Error(ErrorCode.TopicAlreadyExists, spelling == name
-                ? $"topic {spelling} exists"
+                ? $"topic {spelling} already exists"
                 : $"topic {spelling} exists, and {name} differs from it only in case");
         }
 
         return PartitionCount + partitions <= MaxPartitions
             ? null
-            : new Error(ErrorCode.InvalidPartitionCount, $"{partitions} more partitions would be more than {MaxPartitions} in the cluster, {PartitionCount} exist");
+            : new Error(ErrorCode.InvalidPartitionCount,
+                $"adding {partitions} partitions would exceed the cluster limit of {MaxPartitions}; the cluster has {PartitionCount}");
     }
 
     /// <summary>The topics that changed after the image of this version, oldest change first.</summary>

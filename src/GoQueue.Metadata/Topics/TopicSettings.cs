@@ -116,9 +116,11 @@ public sealed record TopicSettings
         Check(Enum.IsDefined(CleanupPolicy), $"cleanup policy {CleanupPolicy}: use delete or compact");
         Check(Enum.IsDefined(FlushMode), $"flush mode {FlushMode}: use flush, interval or none");
         Check(ReplicationFactor is >= 1 and <= MaxReplicationFactor, $"a replication factor of {ReplicationFactor}: use 1 to {MaxReplicationFactor}");
-        Check(MinInSyncReplicas >= 1 && MinInSyncReplicas <= ReplicationFactor, $"{MinInSyncReplicas} in-sync replicas at least: use 1 to the replication factor, {ReplicationFactor}");
-        Check(MaxAttempts is >= 1 and <= 1000, $"{MaxAttempts} attempts at most: use 1 to 1000");
-        Check(VisibilityMillis is >= 1 and <= LongestLeaseMillis, $"a visibility of {VisibilityMillis} ms: use 1 to {LongestLeaseMillis}");
+        Check(MinInSyncReplicas >= 1 && MinInSyncReplicas <= ReplicationFactor,
+            $"a minimum of {MinInSyncReplicas} in-sync replicas: use 1 to the replication factor, {ReplicationFactor}");
+        Check(MaxAttempts is >= 1 and <= 1000, $"a maximum of {MaxAttempts} attempts: use 1 to 1000");
+        Check(VisibilityMillis is >= 1 and <= LongestLeaseMillis,
+            $"a visibility timeout of {VisibilityMillis} ms: use 1 to {LongestLeaseMillis}");
         Check(RetryBackoffMillis is >= 0 and <= LongestLeaseMillis, $"a retry backoff of {RetryBackoffMillis} ms: use 0 to {LongestLeaseMillis}");
         Check(Enum.IsDefined(RetryBackoffType), $"retry backoff type {RetryBackoffType}: use exponential or linear");
         Check(Enum.IsDefined(TimestampType), $"timestamp type {TimestampType}: use create or append");

@@ -13,7 +13,8 @@ public readonly record struct TraceSampling(int Millionths, bool IsFlagged)
 {
     public const int All = 1_000_000;
 
-    public const string Expected = "use failures, a share such as 1%, flagged (what its producer traces), or both as flagged+1%";
+    public const string Expected =
+        "use failures, a percentage such as 1%, flagged (messages that the producer traces), or a combination such as flagged+1%";
 
     private const string FailuresWord = "failures";
     private const string FlaggedWord = "flagged";

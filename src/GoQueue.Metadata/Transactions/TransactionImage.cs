@@ -101,7 +101,10 @@ public sealed record TransactionImage
     {
         if (id == Current)
         {
-            return IsEnding ? new Error(ErrorCode.ConcurrentTransactions, $"the transaction before {id} of {Name} is {(State == TransactionState.Committing ? "committed" : "aborted")}, and not every partition knows yet") : null;
+            return IsEnding ? new Error(ErrorCode.ConcurrentTransactions,
+                $"the transaction of {Name} that precedes {id} is "
+                + $"{(State == TransactionState.Committing ? "committed" : "aborted")}, but its markers have not reached every "
+                + "partition yet") : null;
         }
 
         if (id == Ended)
@@ -112,8 +115,9 @@ public sealed record TransactionImage
         }
 
         return id.Producer.Value < Current.Producer.Value || (id.Producer == Current.Producer && id.Epoch < Current.Epoch)
-            ? new Error(ErrorCode.InvalidProducerEpoch, $"transaction {id} of {Name} is over, or was never used: a newer one is {Current}")
-            : new Error(ErrorCode.UnknownTransaction, $"{Name} has no transaction {id}, its newest is {Current}");
+            ? new Error(ErrorCode.InvalidProducerEpoch,
+                $"transaction {id} of {Name} has ended or was never used; the current transaction is {Current}")
+            : new Error(ErrorCode.UnknownTransaction, $"{Name} has no transaction {id}; its latest transaction is {Current}");
     }
 
     internal static bool IsHost(string host) => host.Length <= MaxHostLength && host.AsSpan().IndexOfAnyExceptInRange(' ', '~') < 0;
@@ -183,12 +187,15 @@ public sealed record TransactionImage
 
     private string DescribeEnd() => EndedAs switch
     {
-        TransactionEnd.Committed => "was committed before",
-        TransactionEnd.Aborted => "was aborted before",
-        TransactionEnd.TimedOut => $"was aborted because it was open for longer than its time-out, {TimeoutMillis} ms; begin another one, with a longer timeoutMs if need be",
-        TransactionEnd.Replaced => "was aborted because a newer client began with the same transactional id; give each running client its own",
+        TransactionEnd.Committed => "was already committed",
+        TransactionEnd.Aborted => "was already aborted",
+        TransactionEnd.TimedOut =>
+            $"was aborted because it exceeded its timeout of {TimeoutMillis} ms; begin a new transaction, with a longer timeoutMs if "
+            + "necessary",
+        TransactionEnd.Replaced =>
+            "was aborted because a newer client began with the same transactional id; give each running client its own id",
         TransactionEnd.Cancelled => "was aborted by an operator",
-        TransactionEnd.Lapsed => "was to follow the one before at once, and nothing came; begin another one",
-        _ => "is over",
+        TransactionEnd.Lapsed => "was opened automatically after the previous one and expired unused; begin a new transaction",
+        _ => "has ended",
     };
 }

@@ -17,11 +17,11 @@ public static class TransactionName
     {
         string? fault = name switch
         {
-            null or "" => "the transactional id is empty; name the program that writes, such as billing-1",
+            null or "" => "the transactional id is empty; use a name that identifies the producer, such as billing-1",
             { Length: > MaxLength } => $"the transactional id has {name.Length} characters, at most {MaxLength} are allowed",
             _ when name[0] == ' ' || name[^1] == ' ' => "the transactional id begins or ends with a space",
             _ => name.AsSpan().IndexOfAnyExceptInRange(' ', '~') is var at and >= 0
-                ? $"character U+{(int)name[at]:X4} at position {at} of the transactional id is not allowed; use letters, digits and signs of ASCII"
+                ? $"character U+{(int)name[at]:X4} at position {at} of the transactional id is not allowed; use printable ASCII characters"
                 : null,
         };
         return fault is null ? null : new Error(ErrorCode.InvalidArgument, fault);

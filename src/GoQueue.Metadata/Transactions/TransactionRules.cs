@@ -52,12 +52,14 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
 
         if (!begin.Exchanges.IsNone && !known.MayExchange(begin.Exchanges))
         {
-            return new Error(ErrorCode.InvalidProducerEpoch, $"a newer client began with the transactional id {known.Name} than the one that has {begin.Exchanges}; give each running client its own");
+            return new Error(ErrorCode.InvalidProducerEpoch,
+                $"a newer client with the transactional id {known.Name} has fenced producer {begin.Exchanges}; give each running "
+                + "client its own id");
         }
 
         if (known.IsEnding || known.Partitions.Count > 0)
         {
-            return new Error(ErrorCode.ConcurrentTransactions, $"the transaction before of {known.Name} is not ended yet");
+            return new Error(ErrorCode.ConcurrentTransactions, $"the previous transaction of {known.Name} has not completed yet");
         }
 
         TransactionImage next = Raised(known);
@@ -72,7 +74,9 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
         {
             if (transactions.LongestIdle is not { } idle)
             {
-                return new Error(ErrorCode.Overloaded, $"{TransactionRegistry.MaxCount} transactions are open, and there is no room for {begin.Name}; end some");
+                return new Error(ErrorCode.Overloaded,
+                    $"the limit of {TransactionRegistry.MaxCount} open transactions is reached, so {begin.Name} cannot begin one; "
+                    + "commit or abort open transactions");
             }
 
             transactions.Remove(idle);
@@ -98,7 +102,9 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
 
         if (register.Opens && (known.State == TransactionState.Ongoing || known.KeptAs == KeptIdentity.Over))
         {
-            return new Error(ErrorCode.PreconditionFailed, $"transaction {register.Id} of {known.Name} is not to be opened now: it is {known.State}, and the client's identity {known.KeptAs}");
+            return new Error(ErrorCode.PreconditionFailed,
+                $"transaction {register.Id} of {known.Name} cannot be opened now: its state is {known.State}, and the client's "
+                + $"identity is {known.KeptAs}");
         }
 
         known = known.KeptAs == KeptIdentity.Exchanged ? Kept(known, TransactionId.None, default) : known; // the client has the answer
@@ -110,7 +116,9 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
 
         if (known.Partitions.Count + added.Count > TransactionImage.MaxPartitions)
         {
-            return new Error(ErrorCode.InvalidArgument, $"transaction {register.Id} of {known.Name} would have more than {TransactionImage.MaxPartitions} partitions; commit it earlier");
+            return new Error(ErrorCode.InvalidArgument,
+                $"transaction {register.Id} of {known.Name} would exceed the limit of {TransactionImage.MaxPartitions} partitions; use "
+                + "smaller transactions");
         }
 
         TopicPartition[] partitions = [.. known.Partitions, .. added];
@@ -205,7 +213,7 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
 
         if (known.State != TransactionState.Empty || known.Current != id)
         {
-            return new Error(ErrorCode.PreconditionFailed, $"{known.Name} was used since");
+            return new Error(ErrorCode.PreconditionFailed, $"{known.Name} was used concurrently");
         }
 
         transactions.Remove(known);
@@ -215,7 +223,8 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
 
     private Result<TransactionImage> Find(TransactionId id) => transactions.TryGet(id.Producer, out TransactionImage? known)
         ? known
-        : new Error(ErrorCode.UnknownTransaction, $"no transactional id has the producer id {id.Producer}; it was never given out, or not used for long");
+        : new Error(ErrorCode.UnknownTransaction,
+            $"no transactional id has the producer id {id.Producer}; the id was never issued or has expired");
 
     /// <summary>The client goes on, asked for an end like any other, or finds out that others have ended its transaction.</summary>
     private static TransactionImage KeptBeyond(TransactionImage known, TransactionChange.End end, bool isOtherProducer)
@@ -252,7 +261,7 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
         return taken;
     }
 
-    private static Error NoProducerId() => new(ErrorCode.InvalidArgument, "no producer id is left");
+    private static Error NoProducerId() => new(ErrorCode.InvalidArgument, "the producer ids are exhausted");
 
     private TransactionImage Put(TransactionImage after)
     {

@@ -90,7 +90,8 @@ internal struct ProducerEntry
 
         if (since >= 0 && epoch == Epoch && Batch(0).BaseSequence == int.MaxValue)
         {
-            return ProducerDecision.Refuse(ErrorCode.UnknownProducer, $"the batches of producer {Id} before sequence {baseSequence} are forgotten here; begin anew");
+            return ProducerDecision.Refuse(ErrorCode.UnknownProducer,
+                $"the partition no longer has the state of producer {Id} before sequence {baseSequence}; initialize the producer again");
         }
 
         if (epoch < Epoch)
@@ -114,7 +115,9 @@ internal struct ProducerEntry
 
         int behind = SequenceNumbers.Distance(baseSequence, NextSequence);
         return behind <= UnbrokenLength && behind > lastOffsetDelta
-            ? ProducerDecision.Refuse(ErrorCode.DuplicateSequence, $"sequences {baseSequence} to {SequenceNumbers.Add(baseSequence, lastOffsetDelta)} of producer {Id} were written before; only the last {RememberedBatches} batches are remembered")
+            ? ProducerDecision.Refuse(ErrorCode.DuplicateSequence,
+                $"sequences {baseSequence} to {SequenceNumbers.Add(baseSequence, lastOffsetDelta)} of producer {Id} were already "
+                + $"written; the broker retains the offsets of only the last {RememberedBatches} batches")
             : ProducerDecision.Refuse(ErrorCode.OutOfOrderSequence, $"producer {Id} epoch {Epoch}: expected sequence {NextSequence}, the batch starts at {baseSequence}");
     }
 }

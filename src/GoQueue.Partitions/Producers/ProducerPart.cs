@@ -63,13 +63,18 @@ internal sealed class ProducerPart(int maxProducers) : IStatePart
 
         if (header.IsTransactional && SequenceOf(header) != 0)
         {
-            return since >= 0 ? ProducerDecision.Refuse(ErrorCode.UnknownProducer, $"nothing is known here of producer {header.ProducerId}, whose batch has sequence {header.BaseSequence}; begin anew") : ProducerDecision.Refuse(ErrorCode.OutOfOrderSequence, $"the first batch of a transaction in a partition has sequence 0, this one of producer {header.ProducerId} has {header.BaseSequence}"); // T4
+            return since >= 0 ? ProducerDecision.Refuse(ErrorCode.UnknownProducer,
+                $"the partition has no state for producer {header.ProducerId}, whose batch has sequence "
+                + $"{header.BaseSequence}; initialize the producer again") : ProducerDecision.Refuse(ErrorCode.OutOfOrderSequence,
+                "the first batch of a transaction in a partition must have sequence 0, but the batch of producer "
+                + $"{header.ProducerId} has {header.BaseSequence}"); // T4
         }
 
         // I3: nothing is known, so any sequence is as good as the next one.
         return producers.Count < maxProducers
             ? ProducerDecision.Accept()
-            : ProducerDecision.Refuse(ErrorCode.Overloaded, $"the partition remembers {producers.Count} producers, its bound; repeat when idle ones have expired");
+            : ProducerDecision.Refuse(ErrorCode.Overloaded,
+                $"the partition has reached the limit of {producers.Count} producers; retry after idle producers have expired");
     }
 
     /// <summary>False when the batch was out of line.</summary>
@@ -198,7 +203,8 @@ internal sealed class ProducerPart(int maxProducers) : IStatePart
     {
         if (header.ProducerEpoch < 0)
         {
-            return ProducerDecision.Refuse(ErrorCode.InvalidArgument, $"a transaction of producer {header.ProducerId} has an epoch of 0 or more, this one has {header.ProducerEpoch}");
+            return ProducerDecision.Refuse(ErrorCode.InvalidArgument,
+                $"a transaction of producer {header.ProducerId} must have an epoch of 0 or more, not {header.ProducerEpoch}");
         }
 
         ref readonly ProducerEntry known = ref producers.Find(header.ProducerId);
@@ -210,7 +216,9 @@ internal sealed class ProducerPart(int maxProducers) : IStatePart
         BatchTrace oldest = known.Batch(known.BatchCount - 1);
         return header.IsTransactional
             ? ProducerDecision.Duplicate(oldest.BaseOffset, oldest.BaseOffset, oldest.MaxTimestamp)
-            : ProducerDecision.Refuse(ErrorCode.InvalidProducerEpoch, $"the transaction of producer {header.ProducerId} at epoch {header.ProducerEpoch} has ended here; it is at epoch {known.Epoch}");
+            : ProducerDecision.Refuse(ErrorCode.InvalidProducerEpoch,
+                $"the transaction of producer {header.ProducerId} at epoch {header.ProducerEpoch} has ended in this partition; the "
+                + $"producer is at epoch {known.Epoch}");
     }
 
     /// <summary>The marker counts as a batch before sequence 0, or as one without records where the sequence goes on: the next transaction begins there, and idle producers are forgotten all the same.</summary>

@@ -106,8 +106,10 @@ public sealed class TransactionPart : IStatePart
             return false;
         }
 
-        refusal = !header.IsTransactional && !header.IsControl ? ProducerDecision.Refuse(ErrorCode.InvalidArgument, $"producer {header.ProducerId} has an open transaction here; end it before writing outside of it")
-            : header.ProducerEpoch > transaction.Epoch ? ProducerDecision.Refuse(ErrorCode.ConcurrentTransactions, $"the transaction of producer {header.ProducerId} at epoch {transaction.Epoch} has not ended here yet")
+        refusal = !header.IsTransactional && !header.IsControl ? ProducerDecision.Refuse(ErrorCode.InvalidArgument,
+            $"producer {header.ProducerId} has an open transaction in this partition; end it before a non-transactional write")
+            : header.ProducerEpoch > transaction.Epoch ? ProducerDecision.Refuse(ErrorCode.ConcurrentTransactions,
+                $"the transaction of producer {header.ProducerId} at epoch {transaction.Epoch} has not ended in this partition yet")
             : null;
         return refusal is not null;
     }

@@ -35,16 +35,16 @@ internal sealed class AvroComparison
             int like = Enumerable.Range(0, branches.Length).FirstOrDefault(i => IsLike(either[i], written), -1);
             return branches.Any(static branch => branch.Count == 0) ? []
                 : like >= 0 ? branches[like]
-                : [$"{path}: {NameOf(written)} may come, none of {string.Join(", ", either.Schemas.Select(NameOf))} reads it"];
+                : [$"{path}: the writer may write {NameOf(written)}, which matches none of {string.Join(", ", either.Schemas.Select(NameOf))}"];
         }
 
         return IsPromoted(written.Tag, expected.Tag) ? []
-            : !IsLike(expected, written) ? [$"{path}: {NameOf(written)} may come, {NameOf(expected)} is expected"]
+            : !IsLike(expected, written) ? [$"{path}: the writer may write {NameOf(written)}, but the reader expects {NameOf(expected)}"]
             : (expected, written) switch
             {
                 (RecordSchema record, RecordSchema from) => findings.Pair($"{record.Fullname} {from.Fullname}", () => ReadRecord(record, from, path)),
                 (EnumSchema symbols, EnumSchema from) => ReadEnum(symbols, from, path),
-                (FixedSchema bytes, FixedSchema from) when bytes.Size != from.Size => [$"{path}: {from.Size} bytes may come, {bytes.Size} are expected"],
+                (FixedSchema bytes, FixedSchema from) when bytes.Size != from.Size => [$"{path}: the writer may write {from.Size} bytes, but the reader expects {bytes.Size}"],
                 (ArraySchema array, ArraySchema from) => Read(array.ItemSchema, from.ItemSchema, path + "items/"),
                 (MapSchema map, MapSchema from) => Read(map.ValueSchema, from.ValueSchema, path + "values/"),
                 _ => [],
@@ -62,7 +62,7 @@ internal sealed class AvroComparison
     private static IReadOnlyList<string> ReadEnum(EnumSchema expected, EnumSchema written, string path)
     {
         string[] unknown = [.. written.Symbols.Except(expected.Symbols)];
-        return unknown.Length == 0 || expected.Default is not null ? [] : [$"{path}: the symbols {string.Join(", ", unknown)} may come, which are unknown, and there is no default"];
+        return unknown.Length == 0 || expected.Default is not null ? [] : [$"{path}: the writer may write the symbols {string.Join(", ", unknown)}, which the reader does not know, and the enum has no default"];
     }
 
     /// <summary>Of the same kind and, where there are names, of the same name without its namespace or a former one.</summary>

@@ -62,7 +62,7 @@ internal readonly struct AvroWalk(Utf8JsonWriter? json)
         }
 
         json?.WriteBooleanValue(one[0] == 1);
-        return one[0] <= 1 || from.Check.Fail($"{one[0]} found, a boolean is 0 or 1");
+        return one[0] <= 1 || from.Check.Fail($"{one[0]} found, but a boolean must be 0 or 1");
     }
 
     private bool ReadNumber(ref PayloadReader from, bool isInt)
@@ -87,7 +87,7 @@ internal readonly struct AvroWalk(Utf8JsonWriter? json)
     {
         if (!from.TryReadZigzag(out long index) || (ulong)index >= (ulong)schema.Count)
         {
-            return from.Check.Fail($"{schema.Name} has {schema.Count} symbols, there is no number {index}");
+            return from.Check.Fail($"{schema.Name} has {schema.Count} symbols, so index {index} is out of range");
         }
 
         json?.WriteStringValue(schema[(int)index]);
@@ -95,7 +95,8 @@ internal readonly struct AvroWalk(Utf8JsonWriter? json)
     }
 
     private bool ReadUnion(ref PayloadReader from, UnionSchema schema) =>
-        from.TryReadZigzag(out long index) && ((ulong)index < (ulong)schema.Count || from.Check.Fail($"the union has {schema.Count} branches, there is no number {index}")) && Read(ref from, schema[(int)index]);
+        from.TryReadZigzag(out long index) && ((ulong)index < (ulong)schema.Count || from.Check.Fail(
+            $"the union has {schema.Count} branches, so index {index} is out of range")) && Read(ref from, schema[(int)index]);
 
     /// <summary>Blocks of items, each with its count; a negative one is followed by the size in bytes.</summary>
     private bool ReadItems(ref PayloadReader from, Schema item, bool isMap)

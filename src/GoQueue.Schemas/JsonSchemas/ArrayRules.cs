@@ -35,7 +35,8 @@ internal sealed record ArrayRules(IReadOnlyList<JsonRule> First, JsonRule? Rest,
 
         return (count >= MinItems.GetValueOrDefault() || check.Fail($"{count} items, at least {MinItems} expected"))
             && (MaxItems is null || count <= MaxItems || check.Fail($"{count} items, at most {MaxItems} expected"))
-            && (Contains is null || (contained >= MinContains && !(contained > MaxContains)) || check.Fail($"{contained} items fit 'contains', {MinContains} to {MaxContains?.ToString() ?? "any number"} expected"));
+            && (Contains is null || (contained >= MinContains && !(contained > MaxContains)) || check.Fail(
+                $"{contained} items match 'contains', {MinContains} to {MaxContains?.ToString() ?? "any number"} expected"));
     }
 
     private static bool IsNew(Utf8JsonReader reader, List<JsonElement> seen, PayloadCheck check)
@@ -50,7 +51,7 @@ internal sealed record ArrayRules(IReadOnlyList<JsonRule> First, JsonRule? Rest,
 
             if (JsonElement.DeepEquals(other, item))
             {
-                return check.Fail("the item is there twice, and all must differ");
+                return check.Fail("the item is a duplicate, but items must be unique");
             }
         }
 

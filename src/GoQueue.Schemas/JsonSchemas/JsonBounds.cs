@@ -32,7 +32,8 @@ internal static class JsonBounds
 
     /// <summary>Draft 3 and its users have <c>required</c> as a mark on the property, which means nothing since.</summary>
     public static IEnumerable<string> Names(JsonElement? list) => list is not { ValueKind: JsonValueKind.Array } names ? []
-        : names.EnumerateArray().Select(static name => name.ValueKind == JsonValueKind.String ? name.GetString()! : throw new JsonException("a list of property names holds something else"));
+        : names.EnumerateArray().Select(static name => name.ValueKind == JsonValueKind.String ? name.GetString()! : throw new JsonException(
+            "a list of property names contains a value that is not a string"));
 
     public static (decimal? Inclusive, decimal? Exclusive) Limit(JsonPlace place, string keyword, string exclusive)
     {

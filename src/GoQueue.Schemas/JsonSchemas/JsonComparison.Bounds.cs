@@ -29,7 +29,7 @@ internal sealed partial class JsonComparison
         {
             if (!isMet)
             {
-                reasons.Add($"{path}/{keyword}: something beyond {value} may come");
+                reasons.Add($"{path}/{keyword}: the writer allows values beyond {value}");
             }
         }
     }
@@ -38,12 +38,12 @@ internal sealed partial class JsonComparison
     {
         if (JsonBounds.Count(expected, least) is { } minimum and > 0 && !written.Any(place => JsonBounds.Count(place, least) >= minimum))
         {
-            reasons.Add($"{path}/{least}: less than {minimum} may come");
+            reasons.Add($"{path}/{least}: the writer allows fewer than {minimum}");
         }
 
         if (JsonBounds.Count(expected, most) is { } maximum && !written.Any(place => JsonBounds.Count(place, most) <= maximum))
         {
-            reasons.Add($"{path}/{most}: more than {maximum} may come");
+            reasons.Add($"{path}/{most}: the writer allows more than {maximum}");
         }
     }
 
@@ -52,12 +52,12 @@ internal sealed partial class JsonComparison
         CheckCounts(expected, written, "minItems", "maxItems", path, reasons);
         if (expected["uniqueItems"] is { ValueKind: JsonValueKind.True } && !written.Any(static place => place["uniqueItems"] is { ValueKind: JsonValueKind.True }))
         {
-            reasons.Add($"{path}/uniqueItems: the same item may come twice");
+            reasons.Add($"{path}/uniqueItems: the writer allows duplicate items");
         }
 
         if (expected.Child("contains") is { } contained && !written.Any(place => place.Child("contains") is { } other && Accept(contained, [other], path).Count == 0))
         {
-            reasons.Add($"{path}/contains: no such item may come");
+            reasons.Add($"{path}/contains: the writer allows arrays without a matching item");
         }
 
         int first = written.Append(expected).Max(static place => Tuple(place).Count);

@@ -22,8 +22,8 @@ internal sealed partial class JsonComparison
             {
                 IReadOnlyList<string> found = Accept(property, known, $"{path}/properties/{name}");
                 reasons.AddRange(found.Count == 0 ? []
-                    : isOpen ? [$"{path}/properties/{name}: anything may come, because additional properties are open on the other side"]
-                    : property.Schema.ValueKind == JsonValueKind.False ? [$"{path}/properties/{name}: the property may come, and is not allowed"]
+                    : isOpen ? [$"{path}/properties/{name}: the writer allows any value, because it allows additional properties"]
+                    : property.Schema.ValueKind == JsonValueKind.False ? [$"{path}/properties/{name}: the writer allows the property, but the reader does not"]
                     : found);
             }
         }
@@ -60,7 +60,7 @@ internal sealed partial class JsonComparison
                     && (JsonElement.DeepEquals(other.Place.Schema, dependency.Schema) || (dependency.Schema.ValueKind == JsonValueKind.Array && JsonBounds.Names(dependency.Schema).All(JsonBounds.Names(other.Place.Schema).Contains))));
                 if (!isKnown)
                 {
-                    reasons.Add($"{path}/{keyword}/{name}: the dependency is new or demands more");
+                    reasons.Add($"{path}/{keyword}/{name}: the dependency is new or stricter");
                 }
             }
         }

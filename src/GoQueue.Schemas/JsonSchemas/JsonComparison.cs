@@ -35,7 +35,7 @@ internal sealed partial class JsonComparison
 
         if (expected.Schema.ValueKind == JsonValueKind.False)
         {
-            return [$"{path}: something may come, nothing is allowed"];
+            return [$"{path}: the writer allows a value, but the reader allows none"];
         }
 
         return findings.Pair($"{Name(expected)} {string.Join(" & ", all.Select(Name))}", () =>
@@ -43,7 +43,8 @@ internal sealed partial class JsonComparison
             if (EveryValue(all) is { } values)
             {
                 JsonRule rule = JsonRuleCompiler.Compile(expected);
-                return [.. values.Where(value => !Fits(rule, value)).Take(1).Select(value => $"{path}: {value.GetRawText()} may come, which does not fit")];
+                return [.. values.Where(value => !Fits(rule, value)).Take(1).Select(value =>
+                    $"{path}: the writer allows {value.GetRawText()}, but the reader does not")];
             }
 
             List<string> reasons = Demand(expected, all, path);
@@ -148,35 +149,37 @@ internal sealed partial class JsonComparison
             IReadOnlyList<string>[] branches = [.. expected.List(keyword).Select(branch => Accept(branch, written, path))];
             if (branches.Length > 0 && branches.All(static branch => branch.Count > 0))
             {
-                reasons.AddRange(branches.Length == 1 ? branches[0] : [$"{path}/{keyword}: something may come that fits no alternative"]);
+                reasons.AddRange(branches.Length == 1 ? branches[0] : [$"{path}/{keyword}: the writer allows a value that matches no alternative"]);
             }
         }
 
         if (expected.Child("not") is { } excluded && !written.Any(place => place.Child("not") is { } other && Accept(other, [excluded], path).Count == 0))
         {
-            reasons.Add($"{path}/not: what it excludes may come");
+            reasons.Add($"{path}/not: the writer allows a value that the reader excludes");
         }
 
         if (expected["if"] is not null && (expected["then"] ?? expected["else"]) is not null && !written.Any(place => AreSame(expected, place, "if") && AreSame(expected, place, "then") && AreSame(expected, place, "else")))
         {
-            reasons.Add($"{path}/if: the condition is new or another one");
+            reasons.Add($"{path}/if: the condition is new or has changed");
         }
 
         foreach (string keyword in Contextual.Where(keyword => expected[keyword] is not null && !written.Any(place => AreSame(expected, place, keyword))))
         {
-            reasons.Add($"{path}/{keyword}: the keyword is new or has another value");
+            reasons.Add($"{path}/{keyword}: the keyword is new or has a different value");
         }
 
         if (expected["const"] is not null || expected["enum"] is not null)
         {
-            reasons.Add($"{path}: any value may come, only those that are listed are expected");
+            reasons.Add($"{path}: the writer allows any value, but the reader allows only the listed values");
         }
 
         JsonTypes may = written.Aggregate(JsonTypes.All, static (types, place) => types & JsonTypeNames.Parse(place["type"]));
         JsonTypes refused = may & ~JsonTypeNames.Parse(expected["type"]);
         if (refused != JsonTypes.None)
         {
-            reasons.Add($"{path}: {JsonTypeNames.Describe(may)} may come, {JsonTypeNames.Describe(JsonTypeNames.Parse(expected["type"]))} is expected");
+            reasons.Add(
+                $"{path}: the writer may write {JsonTypeNames.Describe(may)}, but the reader expects "
+                + $"{JsonTypeNames.Describe(JsonTypeNames.Parse(expected["type"]))}");
             return reasons;
         }
 

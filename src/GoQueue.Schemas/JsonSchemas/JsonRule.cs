@@ -59,7 +59,7 @@ internal sealed partial class JsonRule
     /// <summary>The reader stands on the first token of the value.</summary>
     public bool Check(ref Utf8JsonReader reader, PayloadCheck check)
     {
-        if (!check.Step() || (IsForbidden && !check.Fail("nothing is allowed here")))
+        if (!check.Step() || (IsForbidden && !check.Fail("no value is allowed here")))
         {
             return false;
         }
@@ -117,14 +117,14 @@ internal sealed partial class JsonRule
             }
         }
 
-        return (AnyOf.Count == 0 || Count(AnyOf, reader, check, enough: 1) > 0 || check.Fail("no alternative of anyOf fits"))
+        return (AnyOf.Count == 0 || Count(AnyOf, reader, check, enough: 1) > 0 || check.Fail("no alternative of anyOf matches"))
             && (OneOf.Count == 0 || CheckOneOf(Count(OneOf, reader, check, enough: 2), check))
-            && (Not is null || !Fits(Not, reader, check) || check.Fail("it fits what 'not' excludes"))
+            && (Not is null || !Fits(Not, reader, check) || check.Fail("the value matches the schema that 'not' excludes"))
             && (If is null || CheckCondition(reader, check));
     }
 
     private static bool CheckOneOf(int fitting, PayloadCheck check) =>
-        fitting == 1 || check.Fail(fitting == 0 ? "no alternative of oneOf fits" : "more than one alternative of oneOf fits");
+        fitting == 1 || check.Fail(fitting == 0 ? "no alternative of oneOf matches" : "more than one alternative of oneOf matches");
 
     private bool CheckCondition(Utf8JsonReader reader, PayloadCheck check)
     {

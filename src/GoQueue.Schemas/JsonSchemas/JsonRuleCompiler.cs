@@ -136,7 +136,7 @@ internal sealed class JsonRuleCompiler
         RuntimeHelpers.EnsureSufficientExecutionStack();
         if (!above.Add(rule))
         {
-            throw new JsonException("a schema refers to itself for the same value, so that checking one would never end");
+            throw new JsonException("a schema refers to itself for the same value, so validation would never end");
         }
 
         foreach (JsonRule beside in rule.Beside)

@@ -49,7 +49,7 @@ internal sealed class JsonSchemaDocument : SchemaDocument
         try
         {
             Utf8JsonReader reader = new(payload, Reading);
-            return (Utf8.IsValid(payload) || check.Fail("it is not valid UTF-8")) && reader.Read() && Rule.Check(ref reader, check) && (!reader.Read() || check.Fail("something follows the JSON value"));
+            return (Utf8.IsValid(payload) || check.Fail("it is not valid UTF-8")) && reader.Read() && Rule.Check(ref reader, check) && (!reader.Read() || check.Fail("unexpected data follows the JSON value"));
         }
         catch (JsonException malformed)
         {
@@ -80,6 +80,6 @@ internal sealed class JsonSchemaDocument : SchemaDocument
         return judged is null or { IsValid: true } ? string.Empty
             : string.Join("; ", (judged.Details ?? []).Where(static detail => detail.Errors is { Count: > 0 })
                 .SelectMany(static detail => detail.Errors!.Values.Select(error => $"{(detail.InstanceLocation.ToString() is { Length: > 0 } at ? at : "/")}: {error}")).Distinct().Take(Findings.MaxCount)) is { Length: > 0 } text ? text
-            : "it breaks the rules of its dialect";
+            : "it does not conform to its JSON Schema dialect";
     }
 }

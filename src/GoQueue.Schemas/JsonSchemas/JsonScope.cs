@@ -50,7 +50,9 @@ internal sealed class JsonScope
         string fragment = mark < 0 ? string.Empty : Uri.UnescapeDataString(reference[(mark + 1)..]);
         JsonPlace start = file.Length == 0 ? At(from.Document)
             : Find(file) ?? Find(Absolute(file, BaseOf(from.Document)))
-            ?? throw new JsonException($"{from.Pointer}/$ref: '{reference}' is not among the references of the schema; nothing is fetched, so name it there");
+            ?? throw new JsonException(
+                $"{from.Pointer}/$ref: '{reference}' is not among the references of the schema; the registry fetches no remote "
+                + "schemas, so add it as a reference");
         return fragment.Length == 0 ? start
             : fragment[0] == '/' ? Follow(start, fragment, reference)
             : named.GetValueOrDefault($"{start.Document}#{fragment}") ?? throw new JsonException($"{from.Pointer}/$ref: there is no anchor '{fragment}'");
@@ -79,7 +81,7 @@ internal sealed class JsonScope
             };
             if (!isThere)
             {
-                throw new JsonException($"$ref '{reference}' leads nowhere");
+                throw new JsonException($"$ref '{reference}' cannot be resolved");
             }
         }
 

@@ -103,7 +103,7 @@ internal sealed class ObjectRules
             }
             catch (RegexMatchTimeoutException)
             {
-                return check.GiveUp($"the pattern {pattern.Text} takes too long on a name; simplify the pattern");
+                return check.GiveUp($"the pattern {pattern.Text} takes too long to match a property name; simplify the pattern");
             }
 
             if (matches)

@@ -24,7 +24,7 @@ internal sealed record NumberBounds(decimal? Minimum, decimal? Above, decimal? M
     private bool CheckHuge(double value, PayloadCheck check)
     {
         bool fits = value > 0 ? Maximum is null && Below is null : Minimum is null && Above is null;
-        return fits || check.Fail($"{value} is out of bounds");
+        return fits || check.Fail($"{value} is out of range");
     }
 }
 
@@ -48,7 +48,7 @@ internal sealed record TextBounds(long? MinLength, long? MaxLength, BoundedPatte
         }
         catch (RegexMatchTimeoutException)
         {
-            return check.GiveUp($"the pattern {Pattern!.Text} takes too long on it; simplify the pattern");
+            return check.GiveUp($"the pattern {Pattern!.Text} takes too long to match the value; simplify the pattern");
         }
     }
 

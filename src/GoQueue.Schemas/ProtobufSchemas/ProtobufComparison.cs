@@ -11,7 +11,7 @@ internal static class ProtobufComparison
     public static IReadOnlyList<string> Compare(ProtoModel reader, ProtoModel writer) =>
         [.. writer.Own.Where(static message => !message.IsMapEntry).SelectMany(written => reader.Message(written.Name) is { } expected
             ? Compare(expected, written)
-            : [$"{written.Name}: the message may come, which there is not"])];
+            : [$"{written.Name}: the writer may write this message type, which the reader does not define"])];
 
     private static IEnumerable<string> Compare(ProtoMessage expected, ProtoMessage written)
     {
@@ -34,12 +34,12 @@ internal static class ProtobufComparison
         {
             if (gone.OneOf is not null && expected.Fields.Values.Any(field => field.OneOf == gone.OneOf))
             {
-                yield return $"{written.Name}.{gone.Name}: it may be chosen in '{gone.OneOf}', and is not among the choices";
+                yield return $"{written.Name}.{gone.Name}: the writer may set this field of oneof '{gone.OneOf}', but the reader's oneof lacks it";
             }
 
             if (gone.IsRequired)
             {
-                yield return $"{written.Name}.{gone.Name}: the required field is not there";
+                yield return $"{written.Name}.{gone.Name}: the reader's schema lacks this required field";
             }
         }
 
@@ -47,7 +47,7 @@ internal static class ProtobufComparison
         {
             if (choice.Count(field => written.Fields.TryGetValue(field.Number, out ProtoField? other) && other.OneOf is null) > 1)
             {
-                yield return $"{expected.Name}.{choice.Key}: several of its fields may come together, only one is expected";
+                yield return $"{expected.Name}.{choice.Key}: the writer may set several fields of this oneof, but the reader expects only one";
             }
         }
     }
@@ -55,10 +55,10 @@ internal static class ProtobufComparison
     private static string? WhyNot(ProtoField expected, ProtoField written)
     {
         (string kind, string other) = (Bytes(expected.Kind), Bytes(written.Kind));
-        return kind != other ? $"{Describe(written)} may come, {Describe(expected)} is expected"
-            : expected.Message is { IsMapEntry: false } && expected.Message.Name != written.Message?.Name ? $"{written.Message?.Name} may come, {expected.Message.Name} is expected"
+        return kind != other ? $"the writer may write {Describe(written)}, but the reader expects {Describe(expected)}"
+            : expected.Message is { IsMapEntry: false } && expected.Message.Name != written.Message?.Name ? $"the writer may write {written.Message?.Name}, but the reader expects {expected.Message.Name}"
             : expected.Message is { IsMapEntry: true } entry && written.Message is { IsMapEntry: true } from ? Compare(entry, from).FirstOrDefault()
-            : expected.IsRepeated != written.IsRepeated && kind is not ("text" or "message") ? $"{(written.IsRepeated ? "a list" : "one value")} may come, {(expected.IsRepeated ? "a list" : "one value")} is expected"
+            : expected.IsRepeated != written.IsRepeated && kind is not ("text" or "message") ? $"the writer may write {(written.IsRepeated ? "a list" : "one value")}, but the reader expects {(expected.IsRepeated ? "a list" : "one value")}"
             : null;
     }
 

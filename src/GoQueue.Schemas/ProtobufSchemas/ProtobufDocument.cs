@@ -48,7 +48,7 @@ internal sealed class ProtobufDocument : SchemaDocument
 
         FileDescriptorProto main = files.Files.Single(static file => file.Name == MainFile);
         return main.MessageTypes.Count == 0
-            ? SchemaParser.Invalid(SchemaType.Protobuf, "it has no message")
+            ? SchemaParser.Invalid(SchemaType.Protobuf, "it defines no message type")
             : new ProtobufDocument(source, text, main, ProtoModel.Of(files.Files, main));
     }
 

@@ -50,7 +50,7 @@ internal static class ProtobufWalk
         bool isThere = from.TryReadVarint(out ulong tag);
         number = (int)(tag >> 3);
         wire = (int)(tag & 7);
-        return isThere && ((tag <= uint.MaxValue && number > 0) || from.Check.Fail($"{tag} is no tag of a field"));
+        return isThere && ((tag <= uint.MaxValue && number > 0) || from.Check.Fail($"{tag} is not a valid field tag"));
     }
 
     public static bool TrySkip(ref PayloadReader from, int wire) => wire switch

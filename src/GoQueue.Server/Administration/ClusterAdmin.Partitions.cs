@@ -20,7 +20,7 @@ internal sealed partial class ClusterAdmin
 
         if (!TryParseToken(request.PageToken, out (string Topic, int Partition) after))
         {
-            return new Error(ErrorCode.InvalidArgument, "the page token is not one that this call gave out");
+            return new Error(ErrorCode.InvalidArgument, "the page token was not issued by this call");
         }
 
         if (!Find(out IClusterRequests? cluster, out Error error) || !cluster.Partitions(FilterOf(request)).TryGet(out IReadOnlyList<PartitionInfo>? all, out error))

@@ -71,7 +71,9 @@ internal sealed partial class ClusterAdmin
             if (broker.Image.TryGetTopic(move.Topic, out TopicImage? topic) && (uint)move.Partition < (uint)topic.Partitions.Count && topic.Partitions[move.Partition].Target is var now
                 && !IsSame(now, move.From) && !IsSame(now, move.To))
             {
-                return new Error(ErrorCode.PreconditionFailed, $"partition {move.Partition} of topic {move.Topic} has the replicas {string.Join(' ', now)} by now, not {string.Join(' ', move.From)}: nothing was moved; look at a new plan");
+                return new Error(ErrorCode.PreconditionFailed,
+                    $"the replicas of partition {move.Partition} of topic {move.Topic} are now {string.Join(' ', now)}, not "
+                    + $"{string.Join(' ', move.From)}: nothing was moved; create a new plan");
             }
         }
 
@@ -96,14 +98,17 @@ internal sealed partial class ClusterAdmin
 
         if (request.Topics.Count > 0)
         {
-            return new Error(ErrorCode.InvalidArgument, "moves and topics exclude each other: topics name what a plan is made for");
+            return new Error(ErrorCode.InvalidArgument,
+                "moves and topics are mutually exclusive: topics selects the topics for a generated plan");
         }
 
         foreach (V1.ReplicaMove move in request.Moves)
         {
             if (move.To.Distinct(StringComparer.Ordinal).Count() != move.To.Count)
             {
-                return new Error(ErrorCode.InvalidArgument, $"the replicas wanted for partition {move.Partition} of topic {move.Topic} name a node twice: {string.Join(' ', move.To)}");
+                return new Error(ErrorCode.InvalidArgument,
+                    $"the target replicas of partition {move.Partition} of topic {move.Topic} contain a node twice: "
+                    + $"{string.Join(' ', move.To)}");
             }
 
             wanted.Add(new WantedReplicas(move.Topic, move.Partition, NodeList.From(move.To.Select(static node => new NodeId(node)))));

@@ -161,8 +161,9 @@ internal sealed partial class ClusterAdmin(
             ? new V1.RemoveBrokerResponse { Plan = plan } : error;
 
     private static Result<IReadOnlyList<PlannedChange>> LookAtController(QuorumStatus quorum, string to) =>
-        quorum.Members.FirstOrDefault(member => member.Member.Node.Value == to) is not { } next ? new Error(ErrorCode.UnknownNode, $"node {to} is no member of the metadata quorum")
-        : next.Role != QuorumRole.Voter ? new Error(ErrorCode.InvalidArgument, $"node {to} is a learner; it cannot lead")
+        quorum.Members.FirstOrDefault(member => member.Member.Node.Value == to) is not { } next ? new Error(ErrorCode.UnknownNode,
+            $"node {to} is not a member of the metadata quorum")
+        : next.Role != QuorumRole.Voter ? new Error(ErrorCode.InvalidArgument, $"node {to} is a learner and cannot become the leader")
         : quorum.Leader?.Value == to ? (PlannedChange[])[]
         : (PlannedChange[])[new PlannedChange("controller", quorum.Leader?.Value, to)];
 
@@ -173,5 +174,5 @@ internal sealed partial class ClusterAdmin(
         return cluster is not null;
     }
 
-    private static Error NoCluster() => new(ErrorCode.MetadataUnavailable, "this node does not take part in a cluster yet; call again soon");
+    private static Error NoCluster() => new(ErrorCode.MetadataUnavailable, "this node has not joined a cluster yet; retry shortly");
 }

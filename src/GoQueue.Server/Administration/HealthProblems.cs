@@ -9,27 +9,27 @@ internal static class HealthProblems
     {
         if (!health.HasController)
         {
-            yield return "no node leads the metadata quorum: nothing can be decided; start enough voters for a majority";
+            yield return "the metadata quorum has no leader, so metadata cannot be changed; start enough voters for a majority";
         }
 
         foreach (Core.NodeId node in health.FencedBrokers)
         {
-            yield return $"node {node} is not heard of: start it, or drain and remove it if it will not come back";
+            yield return $"node {node} is not sending heartbeats: start it, or drain and remove it if it will not return";
         }
 
         if (health.OfflinePartitions > 0)
         {
-            yield return $"{Count(health.OfflinePartitions)} without a leader can be neither read nor written: start the nodes that hold them (partitions?offline=true names them)";
+            yield return $"{Count(health.OfflinePartitions)} without a leader cannot be read or written: start the nodes that host the replicas (partitions?offline=true lists them)";
         }
 
         if (health.UnderMinInSyncPartitions > 0)
         {
-            yield return $"{Count(health.UnderMinInSyncPartitions)} with too few replicas in sync: publishing with acks=all is refused until more are back";
+            yield return $"{Count(health.UnderMinInSyncPartitions)} with too few replicas in sync: publishing with acks=all is rejected until more replicas are in sync";
         }
 
         if (health.UnderReplicatedPartitions > 0)
         {
-            yield return $"{Count(health.UnderReplicatedPartitions)} with fewer replicas in sync than there should be: wait for them to catch up, or look at the nodes that are missing";
+            yield return $"{Count(health.UnderReplicatedPartitions)} with a replica out of sync: wait for the replicas to catch up, or check the unavailable nodes";
         }
     }
 

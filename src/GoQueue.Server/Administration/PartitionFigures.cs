@@ -73,7 +73,8 @@ internal sealed class PartitionFigures(BrokerPorts broker, IPartitionRoutes part
         using FetchResult read = await partitions.FetchAsync(new FetchRequest(partition, at, MaxBytes: 1, TimeSpan.Zero) { MayReadUncommitted = true }, cancellationToken);
         if (!read.IsOk || read.Slices.Count == 0)
         {
-            return read.IsOk ? new Error(ErrorCode.OffsetNotAvailable, $"partition {partition} has no batch at offset {at} any more") : read.Error;
+            return read.IsOk ? new Error(ErrorCode.OffsetNotAvailable,
+                $"partition {partition} no longer has a batch at offset {at}") : read.Error;
         }
 
         if (times.Count >= MostRemembered)

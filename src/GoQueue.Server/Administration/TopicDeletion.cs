@@ -21,7 +21,8 @@ internal sealed class TopicDeletion(ITopicRequests topics, IPartitionRoutes part
 
             if (request.HasExpectedVersion && topic.Version != request.ExpectedVersion)
             {
-                return new Error(ErrorCode.PreconditionFailed, $"topic {topic.Name} has version {topic.Version} by now, not {request.ExpectedVersion}: nothing was deleted");
+                return new Error(ErrorCode.PreconditionFailed,
+                    $"topic {topic.Name} is now at version {topic.Version}, not {request.ExpectedVersion}: nothing was deleted");
             }
 
             if (request.DryRun)

@@ -39,7 +39,7 @@ internal sealed class TopicSurvey(BrokerPorts broker, ITopicRequests topics, Par
     {
         if (order != TopicOrder.Name && !page.GoesOnByRank)
         {
-            return new Error(ErrorCode.InvalidArgument, "pageToken is not the nextPageToken of a list in the same order");
+            return new Error(ErrorCode.InvalidArgument, "pageToken must be the nextPageToken of a list with the same sort order");
         }
 
         TopicImage[] shown = [.. topics.List().Where(topic => (only is null || topic.Name == only) && access.Shows(http, ResourceKind.Topic, topic.Name) && page.Fits(http.Shown(topic.Name)))];

@@ -7,12 +7,14 @@ internal static class ClusterChecks
     {
         if (ClusterTexts.IsNone(values.Get(OptionCatalog.SeedDns)) && !ClusterTexts.IsNone(values.Get(OptionCatalog.SeedDnsServer)))
         {
-            problems.Add($"seed-dns-server ({values.SourceOf(OptionCatalog.SeedDnsServer)}): there is no name to ask it for, give seed-dns");
+            problems.Add($"seed-dns-server ({values.SourceOf(OptionCatalog.SeedDnsServer)}): requires seed-dns");
         }
 
         if (!ClusterTexts.IsNone(values.Get(OptionCatalog.Peers)) && !ClusterTexts.IsNone(values.Get(OptionCatalog.SeedDns)))
         {
-            problems.Add($"seed-dns ({values.SourceOf(OptionCatalog.SeedDns)}) and peers ({values.SourceOf(OptionCatalog.Peers)}): nodes are found by one or the other, give one of them");
+            problems.Add(
+                $"seed-dns ({values.SourceOf(OptionCatalog.SeedDns)}) and peers ({values.SourceOf(OptionCatalog.Peers)}) are mutually "
+                + "exclusive: set only one of them");
         }
     }
 }

@@ -90,7 +90,7 @@ internal sealed class CommandLine
                 }
                 else
                 {
-                    problems.Add($"{argument}: an argument without a flag is not expected; see --help");
+                    problems.Add($"{argument}: unexpected argument without a flag; see --help");
                 }
             }
         }

@@ -23,7 +23,7 @@ internal static class ConfigurationFile
 
             if (file.Length > MaxBytes)
             {
-                problems.Add($"--config {path}: the file has {file.Length} bytes, at most {MaxBytes} are read");
+                problems.Add($"--config {path}: the file has {file.Length} bytes; the limit is {MaxBytes}");
                 return;
             }
 
@@ -69,7 +69,7 @@ internal static class ConfigurationFile
                         }
                         else
                         {
-                            problems.Add($"{Where(key)}: keys are plain text");
+                            problems.Add($"{Where(key)}: keys must be plain text");
                         }
                     }
 

@@ -16,13 +16,13 @@ internal static class HelpText
               --config PATH        YAML file with options; ${NAME:default} in values is expanded
               --set KEY=VALUE      any option below; may be repeated
               --print-config       print the effective configuration with the source of each value, and exit
-              --check-ready        ask the node that runs here with these flags whether it is ready, print its answer, and exit with 0 or 1
+              --check-ready        check the readiness of the local node that runs with these flags, print the response, and exit with 0 or 1
               --convert-metadata ENGINE
                                    change the metadata.engine of the stopped node in --data, and exit; see goqueue cluster convert-metadata
               --help, --version
 
-            Flags win over environment variables, those over the file, that over the defaults.
-            Exit codes: 0 stopped, 1 failed, 2 wrong configuration, 3 data directory refused, 130 cut short by a second signal.
+            Precedence, highest first: flags, environment variables, the file, the defaults.
+            Exit codes: 0 stopped, 1 failed, 2 invalid configuration, 3 data directory rejected, 130 interrupted by a second signal.
 
             Options (flag or key; environment variable; default):
 
@@ -33,7 +33,7 @@ internal static class HelpText
                 .Append("   ").Append(option.EnvironmentName).Append("   [").Append(option.Default).Append("]\n");
             text.Append("      ").Append(option.Summary).Append('\n');
             text.Append("      Allowed: ").Append(option.Allowed).Append(".\n");
-            text.Append("      A change ").Append(option.ChangesWhileRunning ? "is possible while the node runs (goqueue config set)" : "takes a restart").Append(".\n");
+            text.Append("      A change ").Append(option.ChangesWhileRunning ? "takes effect without a restart (goqueue config set)" : "requires a restart").Append(".\n");
         }
 
         return text.ToString();

@@ -27,7 +27,9 @@ internal sealed class TlsLoading(EffectiveConfiguration values, List<string> pro
 
         if (PathOf(TlsCatalog.ClientAuthority) is null && values.Get(TlsCatalog.ClientCertificates) == TlsCatalog.Required)
         {
-            problems.Add($"{TlsCatalog.ClientCertificates.Key} ({values.SourceOf(TlsCatalog.ClientCertificates)}): there is nothing to check certificates against, give {TlsCatalog.ClientAuthority.Key}");
+            problems.Add(
+                $"{TlsCatalog.ClientCertificates.Key} ({values.SourceOf(TlsCatalog.ClientCertificates)}): verifying client "
+                + $"certificates requires a CA; set {TlsCatalog.ClientAuthority.Key}");
         }
 
         return options;
@@ -67,7 +69,9 @@ internal sealed class TlsLoading(EffectiveConfiguration values, List<string> pro
 
         if (needed.Where(file => PathOf(file) is null).Select(static file => file.Key).ToArray() is { Length: > 0 } missing)
         {
-            problems.Add($"{section.Name}: {string.Join(" and ", missing)} is not given; TLS between nodes needs a certificate with its key, and ca");
+            problems.Add(
+                $"{section.Name}: {string.Join(" and ", missing)} is not set; TLS between nodes requires a certificate with its key, "
+                + "and ca");
             return null;
         }
 
@@ -79,7 +83,9 @@ internal sealed class TlsLoading(EffectiveConfiguration values, List<string> pro
     {
         foreach (Option<string> file in new[] { section.Key, section.Password }.Where(file => PathOf(file) is not null))
         {
-            problems.Add($"{file.Key} ({values.SourceOf(file)}): {section.Certificate.Key} is {certificate}, give the certificate it belongs to");
+            problems.Add(
+                $"{file.Key} ({values.SourceOf(file)}): {section.Certificate.Key} is {certificate}; set the certificate that this file "
+                + "belongs to");
         }
     }
 

@@ -19,7 +19,7 @@ internal sealed class ConnectionAdmin(ServerOptions options, OpenConnections con
     {
         if (request.Limit is < 0 or > MostAtOnce)
         {
-            return new Error(ErrorCode.InvalidArgument, $"limit is 0 to {MostAtOnce}, not {request.Limit}");
+            return new Error(ErrorCode.InvalidArgument, $"limit must be 0 to {MostAtOnce}, not {request.Limit}");
         }
 
         IReadOnlyList<ClientConnection> open = ForeignNames.For(http) is null

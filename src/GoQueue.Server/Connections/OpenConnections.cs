@@ -36,7 +36,9 @@ internal sealed class OpenConnections(HttpOptions http, TimeProvider time)
                 if (most > 0 && count >= most)
                 {
                     refused++;
-                    why = $"{address} has {count} connections to this node open, as many as http.max-connections-per-address allows; share them, or close some";
+                    why =
+                        $"{address} has {count} open connections to this node, the limit set by http.max-connections-per-address; share "
+                        + "or close connections";
                     return null;
                 }
 

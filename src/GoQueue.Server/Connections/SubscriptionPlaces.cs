@@ -24,7 +24,9 @@ internal sealed class SubscriptionPlaces(GrpcLimits limits)
             int most = limits.MaxSubscriptionsPerClient;
             if (most > 0 && count >= most)
             {
-                throw Refusal.Of(ErrorCode.Overloaded, $"{client} has {count} subscriptions to this node open, as many as grpc.max-subscriptions-per-client allows; close some, or read by group");
+                throw Refusal.Of(ErrorCode.Overloaded,
+                    $"{client} has {count} open subscriptions on this node, the limit set by grpc.max-subscriptions-per-client; close "
+                    + "subscriptions, or use a consumer group");
             }
 
             byClient[client] = count + 1;

@@ -41,7 +41,9 @@ internal sealed class DataDirectoryClaim : IDisposable
         }
         catch (UnauthorizedAccessException failure)
         {
-            throw Refused($"the data directory {options.DataDirectory} cannot be used: {failure.Message} It has to belong to the user that runs the broker: 10001 in the container image (chown -R).", failure);
+            throw Refused(
+                $"the data directory {options.DataDirectory} cannot be used: {failure.Message} It must be owned by the user "
+                + "that runs the broker: 10001 in the container image (chown -R).", failure);
         }
         catch (IOException failure)
         {
@@ -59,7 +61,9 @@ internal sealed class DataDirectoryClaim : IDisposable
         }
         catch (DirectoryInUseException inUse)
         {
-            throw Refused($"{inUse.Message}. One directory serves one node at a time: stop the other one, or give --data another directory.", inUse);
+            throw Refused(
+                $"{inUse.Message}. Only one node can use a data directory at a time: stop the other node, or set --data to "
+                + "another directory.", inUse);
         }
 
         try
@@ -85,13 +89,17 @@ internal sealed class DataDirectoryClaim : IDisposable
         DataDirectoryIdentity identity = Read(directory);
         if (identity.LayoutVersion > DataDirectoryIdentity.CurrentLayout)
         {
-            throw Refused($"{directory.Path} has data layout {identity.LayoutVersion}, this program knows up to {DataDirectoryIdentity.CurrentLayout}: it was " +
-                "written by a newer version. Start that version, or give --data another directory.");
+            throw Refused(
+                $"{directory.Path} has data layout {identity.LayoutVersion} and this program supports up to "
+                + $"{DataDirectoryIdentity.CurrentLayout}: it was written by a newer version. Start that version, or set --data to "
+                + "another directory.");
         }
 
         if (identity.Node != node)
         {
-            throw Refused($"{directory.Path} belongs to node '{identity.Node}', and this node is '{node}'. Give --node-id {identity.Node}, or --data another directory.");
+            throw Refused(
+                $"{directory.Path} belongs to node '{identity.Node}', but this node is '{node}'. Pass --node-id {identity.Node}, or "
+                + "set --data to another directory.");
         }
 
         return identity;
@@ -104,7 +112,9 @@ internal sealed class DataDirectoryClaim : IDisposable
         int read = file.Read(0, bytes);
         return DataDirectoryIdentity.TryDecode(bytes.AsSpan(0, read), out DataDirectoryIdentity? identity, out string? problem)
             ? identity
-            : throw Refused($"{directory.Path}/{DataDirectoryIdentity.FileName} cannot be read: {problem}. Nothing was changed. Restore the file from a copy, or give --data another directory.");
+            : throw Refused(
+                $"{directory.Path}/{DataDirectoryIdentity.FileName} cannot be read: {problem}. Nothing was changed. Restore the file "
+                + "from a copy, or set --data to another directory.");
     }
 
     /// <summary>The first start. A directory that has logs but no identity is not ours to adopt.</summary>
@@ -113,8 +123,10 @@ internal sealed class DataDirectoryClaim : IDisposable
         string[] strangers = [.. directory.List().Select(entry => entry.Name).Where(static name => name is not (LockName or TemporaryName or "lost+found"))];
         if (strangers.Length > 0)
         {
-            throw Refused($"{directory.Path} is not empty ('{strangers[0]}'{(strangers.Length > 1 ? $" and {strangers.Length - 1} more" : string.Empty)}) and has no " +
-                $"{DataDirectoryIdentity.FileName}: it is not a data directory of a node. Give --data an empty or a new directory.");
+            throw Refused(
+                $"{directory.Path} is not empty "
+                + $"('{strangers[0]}'{(strangers.Length > 1 ? $" and {strangers.Length - 1} more" : string.Empty)}) and has no "
+                + $"{DataDirectoryIdentity.FileName}: it is not a data directory of a node. Set --data to an empty or new directory.");
         }
 
         DataDirectoryIdentity identity = new(DataDirectoryIdentity.CurrentLayout, node, Guid.NewGuid(), now);

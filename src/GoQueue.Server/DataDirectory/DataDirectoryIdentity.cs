@@ -71,7 +71,9 @@ internal sealed record DataDirectoryIdentity(int LayoutVersion, NodeId Node, Gui
         }
         else if (bytes[Format] > FormatVersion)
         {
-            problem = $"its format is version {bytes[Format]}, this program reads up to {FormatVersion}: it was written by a newer version";
+            problem =
+                $"it has format version {bytes[Format]} and this program supports up to {FormatVersion}: it was written by a newer "
+                + "version";
         }
         else if (bytes[Format] != FormatVersion || BinaryPrimitives.ReadUInt32BigEndian(bytes[Crc..]) != Crc32C.Compute(bytes[Layout..]))
         {
@@ -79,7 +81,7 @@ internal sealed record DataDirectoryIdentity(int LayoutVersion, NodeId Node, Gui
         }
         else if (bytes[NodeIdLength] == 0 || bytes[NodeIdLength] != bytes.Length - FixedSize)
         {
-            problem = $"its node id should have {bytes[NodeIdLength]} bytes, {bytes.Length - FixedSize} are there";
+            problem = $"its node id should have {bytes[NodeIdLength]} bytes, but has {bytes.Length - FixedSize}";
         }
         else
         {

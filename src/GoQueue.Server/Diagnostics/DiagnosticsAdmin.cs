@@ -17,7 +17,7 @@ internal sealed class DiagnosticsAdmin(ServerOptions options, MetricCollector me
     {
         if (request.LogLines is < 0 or > RecentLog.Capacity)
         {
-            return new Error(ErrorCode.InvalidArgument, $"logLines is 0 to {RecentLog.Capacity}, not {request.LogLines}");
+            return new Error(ErrorCode.InvalidArgument, $"logLines must be 0 to {RecentLog.Capacity}, not {request.LogLines}");
         }
 
         using Process process = Process.GetCurrentProcess();

@@ -30,7 +30,8 @@ internal sealed class GroupDeletion(BrokerPorts broker, AccessGate access)
             [
                 new PlannedChange($"group {name}", "there", null),
                 .. group.Partitions.Where(place => !place.Committed.IsNone && access.Shows(http, ResourceKind.Topic, place.Topic))
-                    .Select(place => new PlannedChange($"its place in {place.Topic}/{place.Partition.Partition}", place.Committed.Value.ToString(CultureInfo.InvariantCulture), null)),
+                    .Select(place => new PlannedChange(
+                        $"committed offset in {place.Topic}/{place.Partition.Partition}", place.Committed.Value.ToString(CultureInfo.InvariantCulture), null)),
             ];
     }
 }

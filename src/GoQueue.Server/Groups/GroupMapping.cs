@@ -22,7 +22,7 @@ internal sealed class GroupMapping(IMetadataView metadata)
     {
         if (!metadata.Image.TryGetTopic(topic, out TopicImage? image))
         {
-            return metadata.Image.ValidateTopicName(topic) ?? new Error(ErrorCode.UnknownTopic, $"there is no topic '{topic}'");
+            return metadata.Image.ValidateTopicName(topic) ?? new Error(ErrorCode.UnknownTopic, $"topic '{topic}' does not exist");
         }
 
         return PartitionLookup.IsPartitionOf(image, partition) ? new TopicPartition(image.Id, new PartitionIndex(partition)) : PartitionLookup.Unknown(image, partition);
@@ -44,7 +44,8 @@ internal sealed class GroupMapping(IMetadataView metadata)
             TopicId read = default;
             if (topicId is { Length: > 0 } && !TopicId.TryParse(topicId, out read))
             {
-                return new Error(ErrorCode.InvalidArgument, $"the id of topic {topic}: use the 32 hexadecimal digits that an answer had");
+                return new Error(ErrorCode.InvalidArgument,
+                    $"the id of topic {topic}: use the 32 hexadecimal digits from an earlier response");
             }
 
             if (metadata.Image.IsDeleted(read))
@@ -54,7 +55,8 @@ internal sealed class GroupMapping(IMetadataView metadata)
 
             if (offset < 0)
             {
-                return new Error(ErrorCode.InvalidArgument, $"offset {offset} of partition {partition} of topic {topic}: use 0 or more, the next one to read");
+                return new Error(ErrorCode.InvalidArgument,
+                    $"offset {offset} of partition {partition} of topic {topic}: use the next offset to read, which is 0 or more");
             }
 
             if (!Find(topic, partition).TryGet(out TopicPartition found, out Error unknown))
@@ -64,7 +66,7 @@ internal sealed class GroupMapping(IMetadataView metadata)
 
             if (read != default && read != found.Topic)
             {
-                return new Error(ErrorCode.UnknownTopic, $"topic {topic} has the id {found.Topic}, and {read} is not known");
+                return new Error(ErrorCode.UnknownTopic, $"topic {topic} has the id {found.Topic}; the id {read} is unknown");
             }
 
             positions.Add(new CommittedPosition(found, new Offset(offset)));

@@ -23,8 +23,9 @@ internal static class GroupPause
 
         bool isPaused = group.State == GroupState.Paused;
         return isPaused == !request.Resume ? (PlannedChange[])[]
-            : (PlannedChange[])[new PlannedChange($"messages for the {group.Members.Count} consumers of group {group.Group}", TextOf(isPaused), TextOf(!isPaused))];
+            : (PlannedChange[])[new PlannedChange(
+                $"delivery to the {group.Members.Count} consumers of group {group.Group}", TextOf(isPaused), TextOf(!isPaused))];
     }
 
-    private static string TextOf(bool isPaused) => isPaused ? "none, it is paused" : "delivered";
+    private static string TextOf(bool isPaused) => isPaused ? "paused" : "delivered";
 }

@@ -16,7 +16,8 @@ internal static class GroupReset
         {
             AuditTrail.Attend(http);
             AuditTrail.Changed(moved.Value.Where(static change => change.From != change.To)
-                .Select(change => new PlannedChange($"position in {request.Topic}/{change.Partition}", change.From.IsNone ? null : change.From.ToString(), change.To.ToString())));
+                .Select(change => new PlannedChange(
+                    $"committed offset in {request.Topic}/{change.Partition}", change.From.IsNone ? null : change.From.ToString(), change.To.ToString())));
         }
 
         return moved;

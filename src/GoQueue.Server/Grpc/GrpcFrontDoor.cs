@@ -111,13 +111,14 @@ internal sealed class GrpcFrontDoor(GrpcLimits limits, NodeServing serving, Acce
             case var _ when isEndedWithTheNode:
                 return Refusal.NodeStops();
             case { DebugException: InvalidProtocolBufferException or InvalidDataException or { Source: "Grpc.AspNetCore.Server" } }:
-                return Refusal.Of(ErrorCode.MalformedRequest, "the request is not a message of this method");
+                return Refusal.Of(ErrorCode.MalformedRequest, "the request is not a valid message for this method");
             case { DebugException: OutOfMemoryException }:
                 shortages.Note(Shortage.Heap);
-                return Refusal.Of(ErrorCode.Overloaded, "the node has no memory left for this call; whether it took effect is not known");
+                return Refusal.Of(ErrorCode.Overloaded,
+                    "the node ran out of memory during this call; the call may or may not have taken effect");
             case { DebugException: { } failure }:
                 Log.CallFailed(log, failure, call.Method);
-                return Refusal.Of(ErrorCode.Internal, "the server failed; its log has more");
+                return Refusal.Of(ErrorCode.Internal, "internal server error; see the server log");
             case { StatusCode: StatusCode.ResourceExhausted } when call.ResponseTrailers.Count == 0:
                 if (RestContext.Publishes(call.GetHttpContext()))
                 {

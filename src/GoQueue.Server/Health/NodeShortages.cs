@@ -28,10 +28,18 @@ internal sealed class NodeShortages
 
     private string Describe(Shortage what) => what switch
     {
-        Shortage.Memory => $"this node refused requests because its {memory.MaxBytes >> 20} MiB for buffers were in use: give it more memory, or have clients send and read less at one time",
-        Shortage.Heap => "this node ran out of memory in the middle of requests: give it more, or lower http.body-memory and http.max-connections",
-        Shortage.Handles => "this node had no file handle left for its partitions, though it closes those that nobody uses: raise its limit of open files (ulimit -n, LimitNOFILE)",
-        Shortage.Connections => "this node turned connections away, because as many are open as http.max-connections and its limit of open files allow: raise them, or have clients share connections",
+        Shortage.Memory =>
+            $"this node rejected requests because its buffer budget of {memory.MaxBytes >> 20} MiB was exhausted: give it more memory, "
+            + "or reduce the data that clients send and read concurrently",
+        Shortage.Heap =>
+            "this node ran out of memory while processing requests: give it more memory, or lower http.body-memory and "
+            + "http.max-connections",
+        Shortage.Handles =>
+            "this node ran out of file handles for its partitions, even after closing unused files: raise its limit of open files "
+            + "(ulimit -n, LimitNOFILE)",
+        Shortage.Connections =>
+            "this node rejected connections because it reached http.max-connections or its limit of open files: raise the limits, or "
+            + "have clients share connections",
         _ => throw new InvariantViolationException($"shortage {what} has no description"),
     };
 }

@@ -20,12 +20,12 @@ internal sealed class Readiness(NodeState node, BrokerPorts broker, NodeShortage
     {
         if (node.Phase == NodePhase.Starting || broker.IfOpen is not { } running)
         {
-            return ["the broker recovers its logs, or waits for the other nodes of its cluster"];
+            return ["the broker is recovering its logs or waiting for the other nodes of its cluster"];
         }
 
         if (node.Phase == NodePhase.Draining || node.IsHandingOver)
         {
-            return ["the node was told to stop"];
+            return ["the node is shutting down"];
         }
 
         if (shortages.Has(Shortage.Heap))
@@ -44,7 +44,7 @@ internal sealed class Readiness(NodeState node, BrokerPorts broker, NodeShortage
             return ["the node is not registered in its cluster yet"];
         }
 
-        return self.IsFenced ? ["the controller of the cluster does not hear of this node, or has not let it in yet"] : Behind(image);
+        return self.IsFenced ? ["the controller is not receiving heartbeats from this node, or has not unfenced it yet"] : Behind(image);
     }
 
     private IReadOnlyList<string> Behind(MetadataImage image)

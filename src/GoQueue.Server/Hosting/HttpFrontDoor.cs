@@ -47,8 +47,8 @@ internal sealed class HttpFrontDoor(NodeState node, ServerOptions options, HttpM
             if (!node.IsReady && (path.StartsWithSegments("/v1", StringComparison.Ordinal) || path.StartsWithSegments("/schemas", StringComparison.Ordinal)))
             {
                 await Problem.WriteAsync(context, ErrorCode.ShuttingDown, node.Phase == NodePhase.Starting
-                    ? "the node is starting: it recovers its logs; call again soon"
-                    : "the node is stopping; call again soon, or another node");
+                    ? "the node is starting and recovering its logs; retry shortly"
+                    : "the node is stopping; retry shortly, or use another node");
                 return;
             }
 
@@ -76,20 +76,22 @@ internal sealed class HttpFrontDoor(NodeState node, ServerOptions options, HttpM
         catch (OutOfMemoryException)
         {
             shortages.Note(Shortage.Heap);
-            await Problem.WriteAsync(context, ErrorCode.Overloaded, "the node has no memory left for this request; whether it took effect is not known");
+            await Problem.WriteAsync(context, ErrorCode.Overloaded,
+                "the node ran out of memory during this request; the request may or may not have taken effect");
         }
         catch (Exception failure)
         {
             Log.RequestFailed(log, context.Request.Method, RouteOf(context), context.TraceIdentifier, failure);
-            await Problem.WriteAsync(context, ErrorCode.Internal, "the server failed; its log has more under the trace id");
+            await Problem.WriteAsync(context, ErrorCode.Internal, "internal server error; search the server log for the trace id");
         }
     }
 
     private static Error Unanswered(HttpContext context) => new(ErrorCode.MalformedRequest, context.Response.StatusCode switch
     {
-        StatusCodes.Status404NotFound => "there is nothing at this path; GET / lists what is here",
-        StatusCodes.Status405MethodNotAllowed => $"{ServerLogging.OneLine(context.Request.Method)} is not possible here; allowed is {context.Response.Headers.Allow}",
-        _ => "the request cannot be answered",
+        StatusCodes.Status404NotFound => "no endpoint exists at this path; GET / lists the endpoints",
+        StatusCodes.Status405MethodNotAllowed =>
+            $"method {ServerLogging.OneLine(context.Request.Method)} is not allowed for this path; use {context.Response.Headers.Allow}",
+        _ => "the request cannot be processed",
     });
 
     private static string RouteOf(HttpContext context) => (context.GetEndpoint() as RouteEndpoint)?.RoutePattern.RawText ?? UnmatchedRoute;

@@ -36,7 +36,8 @@ internal static class LastWords
     {
         if (await BeginsWithHandshakeAsync(connection.Transport.Input))
         {
-            await connection.Transport.Output.WriteAsync(Answer("400 Bad Request", string.Empty, ErrorCode.MalformedRequest, "this port speaks no TLS: write http:// instead of https://"));
+            await connection.Transport.Output.WriteAsync(Answer("400 Bad Request", string.Empty, ErrorCode.MalformedRequest,
+                "this port does not use TLS: use http:// instead of https://"));
             return;
         }
 

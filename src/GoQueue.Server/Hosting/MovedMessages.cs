@@ -41,7 +41,8 @@ internal sealed class MovedMessages(IPartitionRequests partitions, IMetadataView
             if (!receipt.IsOk)
             {
                 parts.Skip(done + 1).ToList().ForEach(static left => left.Batch.Release());
-                return done == 0 ? receipt : PublishReceipt.Refused(ErrorCode.OutcomeUnknown, $"partitions were added meanwhile: some of the messages are stored, others are not: {receipt.Error.Detail}");
+                return done == 0 ? receipt : PublishReceipt.Refused(ErrorCode.OutcomeUnknown,
+                    $"partitions were added during the request, and only some of the messages were stored: {receipt.Error.Detail}");
             }
 
             weakest = done++ == 0 ? receipt : receipt with { Replicas = Math.Min(weakest.Replicas, receipt.Replicas), Flushed = weakest.Flushed && receipt.Flushed };
@@ -65,7 +66,7 @@ internal sealed class MovedMessages(IPartitionRequests partitions, IMetadataView
             {
                 if (!image.TryGetTopic(refused.Partition.Topic, out TopicImage? topic))
                 {
-                    return new Error(ErrorCode.UnknownTopic, "the topic was deleted meanwhile");
+                    return new Error(ErrorCode.UnknownTopic, "the topic was deleted during the request");
                 }
 
                 if (topic.Partitions.Count > refused.KnownPartitions)
@@ -76,7 +77,9 @@ internal sealed class MovedMessages(IPartitionRequests partitions, IMetadataView
         }
         catch (OperationCanceledException)
         {
-            return new Error(ErrorCode.MetadataUnavailable, $"partitions were added to the topic, and this node has not heard of them within {Patience.TotalSeconds} s: nothing was stored");
+            return new Error(ErrorCode.MetadataUnavailable,
+                $"partitions were added to the topic, but this node did not learn about them within {Patience.TotalSeconds} s: nothing "
+                + "was stored");
         }
     }
 

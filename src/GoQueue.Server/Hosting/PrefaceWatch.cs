@@ -23,7 +23,8 @@ internal sealed class PrefaceWatch(byte[] preface, HttpOptions http, TimeProvide
     {
         bool hasBegun;
         await using (ITimer timer = time.CreateTimer(
-            static connection => ((ConnectionContext)connection!).Abort(new ConnectionAbortedException("the connection did not begin within http.header-timeout")),
+            static connection => ((ConnectionContext)connection!).Abort(new ConnectionAbortedException(
+                "the client did not send the HTTP/2 preface within http.header-timeout")),
             connection,
             http.HeaderTimeout,
             Timeout.InfiniteTimeSpan))

@@ -16,7 +16,7 @@ internal static class ReadyCheck
     {
         if (listeners.HttpPort == 0)
         {
-            await Console.Error.WriteLineAsync("goqueue-server: --check-ready needs to know the port; give the node a fixed http-port");
+            await Console.Error.WriteLineAsync("goqueue-server: --check-ready requires a fixed http-port");
             return ExitCodes.BadConfiguration;
         }
 
@@ -34,7 +34,7 @@ internal static class ReadyCheck
         }
         catch (Exception failure) when (failure is HttpRequestException or TaskCanceledException)
         {
-            await Console.Error.WriteLineAsync($"goqueue-server: no answer from {node}: {failure.Message}");
+            await Console.Error.WriteLineAsync($"goqueue-server: no response from {node}: {failure.Message}");
             return ExitCodes.Failed;
         }
     }

@@ -18,20 +18,22 @@ internal sealed class HttpMetrics
     public HttpMetrics(IMeterFactory meters, BodyMemory memory, LongPolls polls, OpenConnections connections)
     {
         Meter meter = meters.Create("GoQueue.Http");
-        requests = meter.CreateCounter<long>("goqueue.http.requests", null, "Requests answered, by method, route and status.");
-        duration = meter.CreateHistogram("goqueue.http.request.duration", "s", "Time from the headers of a request to the end of its answer, long polls included.", advice: new InstrumentAdvice<double>
+        requests = meter.CreateCounter<long>("goqueue.http.requests", null, "Completed HTTP requests, by method, route and status.");
+        duration = meter.CreateHistogram("goqueue.http.request.duration", "s",
+            "Time from the request headers to the end of the response, including long polls.", advice: new InstrumentAdvice<double>
         {
             HistogramBucketBoundaries = [0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30],
         });
-        active = meter.CreateUpDownCounter<long>("goqueue.http.requests.active", null, "Requests under way.");
-        meter.CreateObservableGauge("goqueue.http.body.memory", () => memory.HeldBytes, "By", "Memory held by request bodies.");
+        active = meter.CreateUpDownCounter<long>("goqueue.http.requests.active", null, "HTTP requests in flight.");
+        meter.CreateObservableGauge("goqueue.http.body.memory", () => memory.HeldBytes, "By", "Memory used by request bodies.");
         meter.CreateObservableGauge(
             "goqueue.connections.open",
             () => connections.List().CountBy(static connection => connection.Listener).Select(static count => new Measurement<long>(count.Value, new KeyValuePair<string, object?>("listener", ListenerLabel(count.Key)))),
             null,
-            "Connections of clients that are open, by listener.");
-        meter.CreateObservableCounter("goqueue.connections.refused", () => connections.Refused, null, "Connections turned away because their address had as many as one may have.");
-        meter.CreateObservableGauge("goqueue.http.polls.waiting", () => (long)polls.Waiting, null, "Reads waiting for messages.");
+            "Open client connections, by listener.");
+        meter.CreateObservableCounter("goqueue.connections.refused", () => connections.Refused, null,
+            "Connections rejected by the per-address connection limit.");
+        meter.CreateObservableGauge("goqueue.http.polls.waiting", () => (long)polls.Waiting, null, "Long polls waiting for messages.");
     }
 
     public void Began() => active.Add(1);

@@ -25,7 +25,7 @@ internal sealed class ActPlans(BrokerPorts broker)
         bool isPlanned = request.DryRun || request.Plan.Length > 0;
         if (broker.IfOpen is not { Cluster: { } cluster } running || (isPlanned && running.Acts is null))
         {
-            return new Error(ErrorCode.MetadataUnavailable, "this node does not take part in a cluster yet; call again soon");
+            return new Error(ErrorCode.MetadataUnavailable, "this node has not joined a cluster yet; retry shortly");
         }
 
         if (!isPlanned && (!isBasedOnImage || running.Acts is null))
@@ -107,7 +107,8 @@ internal sealed class ActPlans(BrokerPorts broker)
     }
 
     private static Error? Refuse(V1.IPlannedRequest request, IReadOnlyList<PlannedChange> changes) => IdOf(changes) == request.Plan ? null
-        : new Error(ErrorCode.PreconditionFailed, $"this would do something else by now than plan {request.Plan} has shown, so nothing was done: look at a new plan with a dry run");
+        : new Error(ErrorCode.PreconditionFailed,
+            $"the operation no longer matches plan {request.Plan}, so nothing was changed: repeat the dry run to get a new plan");
 
     private static V1.Plan ToWire(IReadOnlyList<PlannedChange> changes)
     {

@@ -65,7 +65,7 @@ internal sealed class RedriveAdmin(BrokerPorts broker, AccessGate access)
             return error;
         }
 
-        http.Features.Get<AuditTrail>()?.Take($"{seen.Letters} letters, {seen.Choice}");
+        http.Features.Get<AuditTrail>()?.Take($"{seen.Letters} messages, {seen.Choice}");
         Error? refused = access.Refuse(http, AccessActions.Consume, ResourceKind.Topic, seen.Topic) ?? access.Refuse(http, AccessActions.Consume, ResourceKind.Group, seen.Topic);
         foreach (RedriveTarget target in seen.Choice.IsDiscard ? [] : seen.Targets)
         {
@@ -78,7 +78,8 @@ internal sealed class RedriveAdmin(BrokerPorts broker, AccessGate access)
     private async ValueTask<Result<Redrive>> FindAsync(HttpContext http, long id, CancellationToken cancellationToken)
     {
         Result<Redrive> found = await broker.Redrives.GetAsync(id, cancellationToken);
-        return !found.IsOk || access.Shows(http, ResourceKind.Topic, found.Value.Topic) ? found : new Error(ErrorCode.UnknownJob, $"there is no redrive {id}, or it is over for so long that it was forgotten");
+        return !found.IsOk || access.Shows(http, ResourceKind.Topic, found.Value.Topic) ? found : new Error(ErrorCode.UnknownJob,
+            $"redrive {id} does not exist, or it has finished and its record was removed");
     }
 
     private static V1.Redrive ToWire(Redrive redrive)

@@ -16,7 +16,7 @@ internal sealed class RedriveRecord(AuditLog audit)
         AuditTrail about = new();
         about.Add($"redrive {redrive.Id}");
         about.Add(ResourceKind.Topic, redrive.Topic);
-        about.Take($"{redrive.Sent} of {redrive.Letters} letters {(redrive.Choice.IsDiscard ? "discarded" : "sent")}, {redrive.Choice}");
+        about.Take($"{redrive.Sent} of {redrive.Letters} messages {(redrive.Choice.IsDiscard ? "discarded" : "sent")}, {redrive.Choice}");
         try
         {
             await audit.ActedAsync(new Caller { User = redrive.User, Credential = CredentialKind.Node }, redrive.Choice.IsDiscard ? "discard" : "redrive", about, redrive.State == RedriveState.Done ? "ok" : redrive.State.ToString().ToLowerInvariant());

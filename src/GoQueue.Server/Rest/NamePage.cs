@@ -22,7 +22,8 @@ internal sealed record NamePage(string Prefix, string Search, int? Size, string 
 
     /// <summary>The same of a message of the protocol. Code: InvalidArgument.</summary>
     public static Result<NamePage> Of(string search, int? size, string after) =>
-        size is < 1 or > MaxSize ? new Error(ErrorCode.InvalidArgument, $"a page has 1 to {MaxSize} entries, not {size}") : new NamePage(string.Empty, search, size, after);
+        size is < 1 or > MaxSize ? new Error(ErrorCode.InvalidArgument,
+            $"the page size must be 1 to {MaxSize}, not {size}") : new NamePage(string.Empty, search, size, after);
 
     /// <summary>Whether a list that is not in order of names can go on from the token.</summary>
     public bool GoesOnByRank => After.Length == 0 || Place.TryRead(After, out _);

@@ -50,7 +50,8 @@ internal static class PlannedCall
             context.Features.Get<AuditTrail>()?.Add("dry run");
         }
 
-        return query.Error ?? (request.DryRun && request.Plan.Length > 0 ? new Error(ErrorCode.InvalidArgument, "dryRun and plan exclude each other: a dry run makes a plan, and plan does it") : null);
+        return query.Error ?? (request.DryRun && request.Plan.Length > 0 ? new Error(ErrorCode.InvalidArgument,
+            "dryRun and plan are mutually exclusive: dryRun creates a plan, and plan executes it") : null);
     }
 
     /// <summary>Who asks what a call would do must not have it done because the call has no such answer. Null for all others.</summary>
@@ -62,11 +63,12 @@ internal static class PlannedCall
         }
 
         string? ignored = Parameters.FirstOrDefault(name => context.Request.Query[name].ToString() is not ("" or "false") && !doc.Parameters.Any(parameter => parameter.Name == name));
-        return ignored is null ? null : new Error(ErrorCode.InvalidArgument, $"this call takes no {ignored} in its address, so nothing was done");
+        return ignored is null ? null : new Error(ErrorCode.InvalidArgument,
+            $"this call does not accept {ignored} as a query parameter; nothing was changed");
     }
 
     /// <summary>A parameter that nobody knows is ignored by some calls. Nobody who wrote dry-run wants the act itself.</summary>
     public static Error? FindMisspelled(HttpContext context) =>
         context.Request.Query.Keys.FirstOrDefault(static key => key != DryRun && key.Replace("-", string.Empty, StringComparison.Ordinal).Replace("_", string.Empty, StringComparison.Ordinal).Equals(DryRun, StringComparison.OrdinalIgnoreCase)) is { } key
-            ? new Error(ErrorCode.InvalidArgument, $"there is no parameter '{key}'; did you mean {DryRun}? Nothing was done") : null;
+            ? new Error(ErrorCode.InvalidArgument, $"unknown parameter '{key}'; did you mean {DryRun}? Nothing was changed") : null;
 }

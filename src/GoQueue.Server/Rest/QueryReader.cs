@@ -17,8 +17,8 @@ internal sealed class QueryReader
             // The collection ignores case; the interface does not, so that there is one way to write a name.
             if (!known.Contains(name, StringComparer.Ordinal))
             {
-                string hint = NearestName.Of(name, known) is { } nearest ? $"; did you mean {nearest}?" : $"; known are {string.Join(", ", known)}";
-                Fail($"there is no parameter '{Json.StrictJson.Shorten(name)}'{hint}");
+                string hint = NearestName.Of(name, known) is { } nearest ? $"; did you mean {nearest}?" : $"; the valid parameters are {string.Join(", ", known)}";
+                Fail($"unknown parameter '{Json.StrictJson.Shorten(name)}'{hint}");
             }
             else if (values.Count != 1)
             {
@@ -46,7 +46,7 @@ internal sealed class QueryReader
             return value;
         }
 
-        Refuse(name, $"a whole number from {least} to {most}");
+        Refuse(name, $"an integer from {least} to {most}");
         return fallback;
     }
 
@@ -63,7 +63,7 @@ internal sealed class QueryReader
             return value;
         }
 
-        Refuse(name, "a whole number from 0 on");
+        Refuse(name, "an integer of 0 or more");
         return fallback;
     }
 
@@ -106,7 +106,8 @@ internal sealed class QueryReader
         return isNumber || isInstant;
     }
 
-    public void Refuse(string name, string allowed) => Fail($"parameter {name} is '{Json.StrictJson.Shorten(Text(name) ?? string.Empty)}', allowed is {allowed}");
+    public void Refuse(string name, string allowed) => Fail(
+        $"parameter {name} is '{Json.StrictJson.Shorten(Text(name) ?? string.Empty)}', expected {allowed}");
 
     private void Fail(string detail) => Error ??= new Error(ErrorCode.InvalidArgument, detail);
 }

@@ -43,7 +43,8 @@ internal sealed class RequestBody : IDisposable
         {
             await Problem.WriteAsync(
                 context,
-                new Error(ErrorCode.MalformedRequest, $"content encoding '{request.Headers.ContentEncoding}' is not taken; send the body plain"),
+                new Error(ErrorCode.MalformedRequest,
+                    $"content encoding '{request.Headers.ContentEncoding}' is not supported; send the body uncompressed"),
                 StatusCodes.Status415UnsupportedMediaType);
             return null;
         }
@@ -183,7 +184,8 @@ internal sealed class RequestBody : IDisposable
     }
 
     private static Error TooLarge(long bytes, HttpOptions limits) =>
-        new(ErrorCode.MessageTooLarge, $"the body has {bytes} bytes or more, at most {limits.MaxBodyBytes} are taken (http.max-body-bytes)");
+        new(ErrorCode.MessageTooLarge, $"the body has {bytes} bytes or more; the limit is {limits.MaxBodyBytes} (http.max-body-bytes)");
 
-    private static Error Full() => new(ErrorCode.Overloaded, "the memory for request bodies, or all that this node has for requests, is in use (http.body-memory); nothing was done");
+    private static Error Full() => new(ErrorCode.Overloaded,
+        "the memory for request bodies (http.body-memory) or the node's memory budget is exhausted; the request had no effect");
 }

@@ -20,7 +20,7 @@ internal static class SlowCaller
         {
             if ((await writing).IsCompleted)
             {
-                throw new OperationCanceledException("the caller is gone");
+                throw new OperationCanceledException("the client disconnected");
             }
         }
     }
@@ -39,7 +39,7 @@ internal static class SlowCaller
         {
             context.Abort();
             await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // the buffers of the answer are its own until then
-            throw new OperationCanceledException("the caller took nothing for too long and was cut", slow);
+            throw new OperationCanceledException("the client stopped reading for too long and was disconnected", slow);
         }
     }
 }

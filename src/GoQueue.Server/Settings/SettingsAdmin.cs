@@ -80,18 +80,18 @@ internal sealed class SettingsAdmin(BrokerPorts broker, ActPlans plans, NodeSett
             }
             else if (node is not null && OptionCatalog.Find(change.Key) is { IsOfCluster: true })
             {
-                mistakes.Add($"{change.Key} has one value for the whole cluster: set it without naming a node");
+                mistakes.Add($"{change.Key} is a cluster-wide setting: set it without specifying a node");
             }
         }
 
         if (changes.CountBy(static change => change.Key, StringComparer.Ordinal).FirstOrDefault(static count => count.Value > 1).Key is { } twice)
         {
-            mistakes.Add($"{twice} is named twice");
+            mistakes.Add($"{twice} is specified twice");
         }
 
         if (changes.Count == 0)
         {
-            mistakes.Add("nothing is to be set or unset");
+            mistakes.Add("the request contains no setting to set or unset");
         }
 
         if (mistakes.Count == 0 && (node is null || node == settings.Node))

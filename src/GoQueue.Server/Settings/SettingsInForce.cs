@@ -73,7 +73,7 @@ internal sealed record SettingsInForce(EffectiveConfiguration Values, IReadOnlyD
 
         return !option.ChangesWhileRunning
             ? $"{key} takes a restart: give it to each node as a flag, as {option.EnvironmentName} or in its file"
-            : value is not null && !option.Accepts(value) ? $"{key} = '{value}': allowed is {option.Allowed}" : null;
+            : value is not null && !option.Accepts(value) ? $"{key} = '{value}': expected {option.Allowed}" : null;
     }
 
     private static EffectiveConfiguration Above(EffectiveConfiguration below, IEnumerable<GivenValue> values)

@@ -33,7 +33,7 @@ internal sealed class TenantAdmin(BrokerPorts broker, ActPlans plans, TimeProvid
         ];
         if (named is not [var subject])
         {
-            return new Error(ErrorCode.InvalidArgument, "a quota is for one tenant, user or client: name one of them");
+            return new Error(ErrorCode.InvalidArgument, "a quota applies to one tenant, user or client: specify exactly one");
         }
 
         // A command has all limits of a subject: those that are not named are those of the image that it is based on.
@@ -104,5 +104,5 @@ internal sealed class TenantAdmin(BrokerPorts broker, ActPlans plans, TimeProvid
 
     private async ValueTask<Error?> ChangeAsync(TenantChange change, CancellationToken cancellationToken) => broker.IfOpen?.Cluster is { } cluster
         ? await cluster.AlterTenantAsync(new AlterTenantCommand(change), cancellationToken)
-        : new Error(ErrorCode.MetadataUnavailable, "this node does not take part in a cluster yet; call again soon");
+        : new Error(ErrorCode.MetadataUnavailable, "this node has not joined a cluster yet; retry shortly");
 }

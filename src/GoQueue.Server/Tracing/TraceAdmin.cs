@@ -16,7 +16,8 @@ internal sealed class TraceAdmin(BrokerPorts broker, AccessGate access)
     {
         if (request.TraceId.Length != 32 || !request.TraceId.All(static digit => char.IsAsciiHexDigitLower(digit) || char.IsAsciiDigit(digit)))
         {
-            return new Error(ErrorCode.InvalidArgument, "a trace id has 32 hexadecimal digits in lower case, as the second part of a traceparent has them");
+            return new Error(ErrorCode.InvalidArgument,
+                "a trace id must be 32 lowercase hexadecimal digits, as in the second part of a traceparent");
         }
 
         TraceAnswer found = await broker.Traces.GetAsync(request.TraceId, MaySee(http), cancellationToken);
@@ -25,11 +26,11 @@ internal sealed class TraceAdmin(BrokerPorts broker, AccessGate access)
 
     public async ValueTask<Result<V1.TracesSearchResponse>> SearchAsync(V1.TracesSearchRequest request, HttpContext http, CancellationToken cancellationToken)
     {
-        string? wrong = request.Limit is < 0 or > TraceSearch.MaxLimit ? $"limit is 1 to {TraceSearch.MaxLimit}"
-            : request.HasOffset && (request.Topic.Length == 0 || !request.HasPartition) ? "an offset stands for a message only with its topic and partition"
-            : request is { HasOffset: true, Offset: < 0 } or { HasPartition: true, Partition: < 0 } ? "partition and offset are 0 or more"
-            : request.FromMs < 0 || request.ToMs < 0 || request.MinDurationMs < 0 ? "times are 0 or more"
-            : !Enum.IsDefined(request.Status) ? $"there is no status {(int)request.Status}"
+        string? wrong = request.Limit is < 0 or > TraceSearch.MaxLimit ? $"limit must be 1 to {TraceSearch.MaxLimit}"
+            : request.HasOffset && (request.Topic.Length == 0 || !request.HasPartition) ? "an offset identifies a message only together with a topic and partition"
+            : request is { HasOffset: true, Offset: < 0 } or { HasPartition: true, Partition: < 0 } ? "partition and offset must be 0 or more"
+            : request.FromMs < 0 || request.ToMs < 0 || request.MinDurationMs < 0 ? "times must be 0 or more"
+            : !Enum.IsDefined(request.Status) ? $"unknown status {(int)request.Status}"
             : null;
         if (wrong is not null)
         {

@@ -61,7 +61,7 @@ internal sealed class TransactionMapping(BrokerPorts broker, AccessGate access, 
     }
 
     public static TransactionReference ToReference(V1.Transaction? named) => named is null
-        ? throw Refusal.Of(ErrorCode.InvalidArgument, "the call names no transaction; begin one first")
+        ? throw Refusal.Of(ErrorCode.InvalidArgument, "the call specifies no transaction; begin one first")
         : new TransactionReference(named.TransactionalId, new ProducerIdentity(new ProducerId(named.ProducerId), (short)Math.Clamp(named.Epoch, -1, short.MaxValue)));
 
     public static V1.Transaction ToWire(string transactionalId, in ProducerIdentity producer) =>
@@ -99,7 +99,9 @@ internal sealed class TransactionMapping(BrokerPorts broker, AccessGate access, 
 
             if (known.TryGet(request.TransactionalId, out TransactionImage? now) && now.Epoch != request.Epoch)
             {
-                return new Error(ErrorCode.PreconditionFailed, $"the transaction of {request.TransactionalId} with epoch {request.Epoch} is over, and nothing was aborted: look at what is open now");
+                return new Error(ErrorCode.PreconditionFailed,
+                    $"the transaction of {request.TransactionalId} with epoch {request.Epoch} has already ended, so nothing was "
+                    + "aborted: list the open transactions again");
             }
         }
 
@@ -114,12 +116,13 @@ internal sealed class TransactionMapping(BrokerPorts broker, AccessGate access, 
             return unsure;
         }
 
-        return !all.TryGet(transactionalId, out TransactionImage? found) ? new Error(ErrorCode.UnknownTransaction, $"no transaction was begun with the transactional id '{transactionalId}', or it was not used for long; case counts")
+        return !all.TryGet(transactionalId, out TransactionImage? found) ? new Error(ErrorCode.UnknownTransaction,
+            $"the transactional id '{transactionalId}' is unknown or has expired; ids are case-sensitive")
             : !found.IsOpen ? new Error(ErrorCode.TransactionEnded, $"no transaction of {transactionalId} is open")
             : (PlannedChange[])
             [
                 new PlannedChange($"transaction {found.ProducerId}/{found.Epoch} of {transactionalId}", found.IsEnding ? "ending" : "open", found.State == TransactionState.Committing ? "committed" : "aborted"),
-                .. found.Partitions.Select(partition => new PlannedChange($"what it wrote to {NameOf(partition.Topic)}/{partition.Partition}", "waits", found.State == TransactionState.Committing ? "readable" : null)),
+                .. found.Partitions.Select(partition => new PlannedChange($"writes to {NameOf(partition.Topic)}/{partition.Partition}", "waits", found.State == TransactionState.Committing ? "readable" : null)),
             ];
     }
 
@@ -133,7 +136,8 @@ internal sealed class TransactionMapping(BrokerPorts broker, AccessGate access, 
 
         if (!all.TryGet(transactionalId, out TransactionImage? found))
         {
-            return new Error(ErrorCode.UnknownTransaction, $"no transaction was begun with the transactional id '{transactionalId}', or it was not used for long; case counts");
+            return new Error(ErrorCode.UnknownTransaction,
+                $"the transactional id '{transactionalId}' is unknown or has expired; ids are case-sensitive");
         }
 
         V1.TransactionDescription description = ToWire(found);

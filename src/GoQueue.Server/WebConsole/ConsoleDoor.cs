@@ -49,13 +49,17 @@ internal sealed class ConsoleDoor(ServerOptions options)
         ConsoleMode mode = options.Console.Mode;
         (int status, Error refusal) = true switch
         {
-            _ when mode == ConsoleMode.Off => (StatusCodes.Status404NotFound, new Error(ErrorCode.MalformedRequest, "the console of this node is switched off (console.mode)")),
+            _ when mode == ConsoleMode.Off => (StatusCodes.Status404NotFound, new Error(ErrorCode.MalformedRequest,
+                "the console is disabled on this node (console.mode)")),
             _ when !IsChange(context) => default,
             _ when mode != ConsoleMode.Write =>
-                (StatusCodes.Status403Forbidden, new Error(ErrorCode.PermissionDenied, "this console may only look (console.mode is read); use the command line, or have an administrator set console.mode to write")),
+                (StatusCodes.Status403Forbidden, new Error(ErrorCode.PermissionDenied,
+                    "this console is read-only (console.mode is read); use the command line, or ask an administrator to set "
+                    + "console.mode to write")),
 
             // A page of another site can have a browser send a form or text, but not this.
-            _ when !request.HasJsonContentType() => (StatusCodes.Status415UnsupportedMediaType, new Error(ErrorCode.MalformedRequest, "changes from the console need content-type: application/json, those without a body too")),
+            _ when !request.HasJsonContentType() => (StatusCodes.Status415UnsupportedMediaType, new Error(ErrorCode.MalformedRequest,
+                "console requests that make changes require content-type: application/json, even without a body")),
             _ => default,
         };
         if (status == 0)

@@ -36,29 +36,29 @@ internal sealed class SessionEndpoint(AccessGate gate, ServerOptions options)
 /// <summary>Answer of GET /v1/session.</summary>
 internal sealed record SessionAnswer
 {
-    [Description("The node that answers.")]
+    [Description("The responding node.")]
     public required string Node { get; init; }
 
     public required string Version { get; init; }
 
-    [Description("Callers are asked who they are; otherwise everybody may do everything.")]
+    [Description("True if authentication is enabled; otherwise every caller has all permissions.")]
     public required bool Authentication { get; init; }
 
-    [Description("Absent while nobody is asked.")]
+    [Description("Absent if authentication is disabled.")]
     public string? User { get; init; }
 
-    [Description("Absent for the default one.")]
+    [Description("Absent for the default tenant.")]
     public string? Tenant { get; init; }
 
-    [Description("May do everything that takes the role admin.")]
+    [Description("True if the caller has the admin role.")]
     public required bool Admin { get; init; }
 
-    [Description("That the credential gives.")]
+    [Description("Roles that the credential grants.")]
     public required IReadOnlyList<string> Roles { get; init; }
 
-    [Description("What the caller may do with the cluster: describe, alter.")]
+    [Description("The caller's cluster permissions: describe, alter.")]
     public required IReadOnlyList<string> Cluster { get; init; }
 
-    [Description("What the web console may do: read, write or off.")]
+    [Description("Console mode: read, write or off.")]
     public required string Console { get; init; }
 }

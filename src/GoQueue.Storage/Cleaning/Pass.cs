@@ -294,7 +294,9 @@ internal sealed class Pass : IDisposable
                 return false; // cut under the scan, not damaged
             }
 
-            Problem = new Error(ErrorCode.CorruptLog, $"compaction stopped at position {scanner!.Position} of segment {segment.BaseOffset} in {log.Directory.Path}: damaged bytes");
+            Problem = new Error(ErrorCode.CorruptLog,
+                $"compaction stopped at position {scanner!.Position} of segment {segment.BaseOffset} in {log.Directory.Path}: the data "
+                + "is corrupt");
             return false;
         }
 

@@ -152,10 +152,10 @@ internal sealed class PendingFile
         byte[] bytes = new byte[header.FilterBytes];
         return file.Read(SizeBytes - bytes.Length, bytes) == bytes.Length && Crc32C.Compute(bytes) == header.FilterChecksum
             ? KeyFilter.Read(bytes)
-            : throw new DamagedPendingException($"{directory.Path}/{Name}", "its filter is not what was written");
+            : throw new DamagedPendingException($"{directory.Path}/{Name}", "its filter is corrupt");
     }
 
-    private PendingBlock[] SoundBlocks() => blocks ?? throw new DamagedPendingException($"{directory.Path}/{Name}", "its header or its list of blocks is not whole");
+    private PendingBlock[] SoundBlocks() => blocks ?? throw new DamagedPendingException($"{directory.Path}/{Name}", "its header or block list is incomplete");
 
     private ReadOnlyMemory<byte> ReadBytes(ILogFile file, in PendingBlock block, byte[] buffer)
     {
@@ -167,7 +167,7 @@ internal sealed class PendingFile
             : SnappyBlock.Inflate(bytes.Span) ?? throw NotWritten(block);
     }
 
-    private DamagedPendingException NotWritten(in PendingBlock block) => new($"{directory.Path}/{Name}", $"the block at {block.Position} is not what was written");
+    private DamagedPendingException NotWritten(in PendingBlock block) => new($"{directory.Path}/{Name}", $"the block at {block.Position} is corrupt");
 
     /// <summary>The last block that begins at or before the key; -1 when all begin behind it.</summary>
     private static int FindBlock(PendingBlock[] blocks, PendingKey key)

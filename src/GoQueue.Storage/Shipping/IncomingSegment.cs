@@ -162,5 +162,5 @@ public sealed class IncomingSegment : IDisposable
         }
     }
 
-    private Error Corrupt(string what) => new(ErrorCode.CorruptBatch, $"the segment at {Described.BaseOffset} is refused: {what}");
+    private Error Corrupt(string what) => new(ErrorCode.CorruptBatch, $"the segment at {Described.BaseOffset} was rejected: {what}");
 }

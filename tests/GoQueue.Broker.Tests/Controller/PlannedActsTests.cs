@@ -21,7 +21,7 @@ public sealed class PlannedActsTests
 
         IReadOnlyList<PlannedChange> plan = members.Context.Await(() => acts.TryAsync(DrainAsync, CancellationToken.None)).Value;
         Assert.False(members.Broker(3).IsDraining);
-        Assert.Equal([new("node n3", "in use", "to be emptied"), .. Enumerable.Range(0, 2).Select(i => new PlannedChange($"replicas of {topic.Name}/{i}", "n1, n2, n3", "n1, n2, n4"))], plan);
+        Assert.Equal([new("node n3", "active", "draining"), .. Enumerable.Range(0, 2).Select(i => new PlannedChange($"replicas of {topic.Name}/{i}", "n1, n2, n3", "n1, n2, n4"))], plan);
 
         Assert.Null(members.Context.Await(() => acts.DoAsync(DrainAsync, changes => changes.SequenceEqual(plan) ? null : new Error(ErrorCode.PreconditionFailed, "another plan"), CancellationToken.None)));
         Assert.True(members.Broker(3).IsDraining);
@@ -68,7 +68,7 @@ public sealed class PlannedActsTests
         members.Create(Nodes(1, 2, 3));
         Assert.Null(members.Context.Await(() => DrainAsync(new ActPorts(members.Image, new ClusterRequests(Node(2), members[2].Metadata, members[2].Metadata), null!, null!))));
 
-        Assert.Equal([new("node n3", "to be emptied", "in use")], members.Context.Await(() => ActsOf(members).TryAsync(static ports => ports.Cluster.UndrainAsync(Node(3), CancellationToken.None), CancellationToken.None)).Value);
+        Assert.Equal([new("node n3", "draining", "active")], members.Context.Await(() => ActsOf(members).TryAsync(static ports => ports.Cluster.UndrainAsync(Node(3), CancellationToken.None), CancellationToken.None)).Value);
     }
 
     private static async ValueTask<Error?> DrainAsync(ActPorts ports) => await ports.Cluster.DrainAsync(Node(3), CancellationToken.None) is { IsOk: false } refused ? refused.Error : null;

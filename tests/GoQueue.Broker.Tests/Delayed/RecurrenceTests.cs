@@ -55,14 +55,14 @@ public sealed class RecurrenceTests
     [InlineData("0 9 * * * * 2026", "UTC", "has 7 fields")]
     [InlineData("0 25 * * *", "UTC", "Hours")]
     [InlineData("every day", "UTC", "has 2 fields")]
-    [InlineData("@daily\0é", "UTC", "other characters")]
-    [InlineData("0 0 30 2 *", "UTC", "never comes")]
-    [InlineData("0 0 31 2,4 *", "UTC", "never comes")]
+    [InlineData("@daily\0é", "UTC", "printable ASCII characters")]
+    [InlineData("0 0 30 2 *", "UTC", "never matches")]
+    [InlineData("0 0 31 2,4 *", "UTC", "never matches")]
     [InlineData("0 9 * * *", "Europe/Berlni", "Europe/Berlin")]
     [InlineData("0 9 * * *", "Berlin", "Europe/Berlin")]
     [InlineData("0 9 * * *", "Middle Earth", "IANA name")]
     [InlineData("0 9 * * *", "../../etc/passwd", "IANA name")]
-    [InlineData("", "", "one of them")]
+    [InlineData("", "", "either an interval or a cron expression")]
     public void A_rule_that_makes_no_sense_is_refused_with_what_to_do(string cron, string timeZone, string expected)
     {
         Error refused = Recurrence.Check(new ScheduleRule { Cron = cron, TimeZone = timeZone }, At("2026-01-30T00:00:00Z")).Error;

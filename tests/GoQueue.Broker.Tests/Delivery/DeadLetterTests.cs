@@ -118,7 +118,7 @@ public sealed class DeadLetterTests
 
         Assert.InRange((await broker.OffsetsAsync(partition)).HighWatermark.Value, settled, settled + 1); // nobody waited for the marker of the one transaction that failed
         GroupPartition stand = Assert.Single((await broker.Groups.DescribeAsync("billing", CancellationToken.None)).Value.Partitions);
-        Assert.StartsWith("DISK_FULL: no room left on the disk", stand.DeadLetterError, StringComparison.Ordinal);
+        Assert.StartsWith("DISK_FULL: no space left on the disk", stand.DeadLetterError, StringComparison.Ordinal);
 
         // There is room again: each ends as one letter, whether somebody rejects it or its lease runs out.
         long full = (await broker.OffsetsAsync(letters)).HighWatermark.Value;

@@ -76,7 +76,7 @@ public sealed class SplitTests
         await cluster.DecideAsync(new AddPartitionsCommand(topic.Id, topic.Version, narrowed, [PartitionImage.New(added.Partition, ranges[0], topic.Partitions[0].Replicas)]) { AddedAt = Batches.Time });
         await cluster["n1"].Broker.ReachedAsync(cluster.Metadata.Image.Version);
         PublishReceipt early = await PublishAsync();
-        Assert.Contains("takes messages once the partition that had its keys has said where they end", early.Error.Detail, StringComparison.Ordinal);
+        Assert.Contains("accepts messages once its parent partition has recorded the split offset", early.Error.Detail, StringComparison.Ordinal);
 
         cluster.Network.Mend(new NodeId("n2"));
         cluster.Network.Mend(new NodeId("n3"));

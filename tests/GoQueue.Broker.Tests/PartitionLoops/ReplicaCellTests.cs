@@ -57,7 +57,7 @@ public sealed class ReplicaCellTests
         Assert.Equal(ErrorCode.None, cell.Status.WhyNotLeading.Code);
         cell.Follow(View(2, N2), new Offset(1), Now, out FollowerStep step);
         Assert.Equal((ErrorCode.OutcomeUnknown, FollowerMove.Append), ((await waiting).Error.Code, step.Move));
-        Assert.Contains("n2 leads it since epoch 2", cell.Status.WhyNotLeading.Detail, StringComparison.Ordinal);
+        Assert.Contains("n2 leads it as of epoch 2", cell.Status.WhyNotLeading.Detail, StringComparison.Ordinal);
         Assert.Equal((LeaderEpoch.None, new LeaderEpoch(2)), (cell.Status.LeadingEpoch, cell.Status.FollowedEpoch));
     }
 

@@ -49,7 +49,7 @@ public sealed class ClusterQuotasTests
         }
 
         Assert.Equal(2, refused.Count);
-        Assert.All(refused, static why => Assert.StartsWith("client importer may have 4 connections and has 4, so this is more than its quota allows; close or share some", why, StringComparison.Ordinal));
+        Assert.All(refused, static why => Assert.StartsWith("client importer has a quota of 4 connections and uses 4, so this request exceeds the quota; close or share connections", why, StringComparison.Ordinal));
         await Eventually.TrueAsync(() => open.Keys.All(node => cluster[node].Broker.Quotas.UsedBy(Importer, QuotaResource.Connections) == 4), "every node knows how many there are");
         await stopping.CancelAsync();
         await Task.WhenAll(rounds);
@@ -72,7 +72,7 @@ public sealed class ClusterQuotasTests
         Error refused = default;
         await Eventually.TrueAsync(async () => (refused = await PublishAsync(cluster)).Code != ErrorCode.None, "there is no room left");
         Assert.Equal(ErrorCode.QuotaExceeded, refused.Code);
-        Assert.Contains($"{holder} may have 1 stored bytes", refused.Detail, StringComparison.Ordinal);
+        Assert.Contains($"{holder} has a quota of 1 stored bytes", refused.Detail, StringComparison.Ordinal);
 
         await LimitAsync(cluster, holder, QuotaResource.StoredBytes, 1L << 40);
         await Eventually.TrueAsync(async () => (await PublishAsync(cluster)).Code == ErrorCode.None, "there is room again");

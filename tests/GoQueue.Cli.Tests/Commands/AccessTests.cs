@@ -20,7 +20,7 @@ public sealed class AccessTests(RunningBroker broker) : IClassFixture<RunningBro
 
         Assert.Equal(0, (await broker.RunAsync("acl", "remove", rule)).Code);
         Assert.Equal(0, (await broker.RunAsync("key", "revoke", id)).Code);
-        Assert.Contains("there is no key", (await broker.RunAsync("key", "revoke", id)).Error, StringComparison.Ordinal);
+        Assert.Contains($"key {id} does not exist", (await broker.RunAsync("key", "revoke", id)).Error, StringComparison.Ordinal);
         Assert.Equal(2, (await broker.RunAsync("acl", "add", "--user", "x", "--allow", "publish")).Code);
     }
 }

@@ -23,7 +23,7 @@ public sealed class SchemaTests(RunningBroker broker) : IClassFixture<RunningBro
         string id = made.GetProperty("id").GetInt32().ToString();
 
         Assert.Equal(0, (await broker.RunAsync("schema", "check", subject, good)).Code);
-        Assert.Contains("integer may come, string is expected", (await broker.RunAsync("schema", "check", subject, other)).Text, StringComparison.Ordinal);
+        Assert.Contains("the writer may write integer, but the reader expects string", (await broker.RunAsync("schema", "check", subject, other)).Text, StringComparison.Ordinal);
         Assert.Equal(1, (await broker.RunAsync("schema", "register", subject, other)).Code);
         Assert.Contains("\"integer\"", (await broker.RunAsync("schema", "get", id)).Text, StringComparison.Ordinal);
         Assert.Contains(subject, (await broker.RunAsync("schema", "list", topic)).Text, StringComparison.Ordinal);

@@ -43,7 +43,7 @@ public sealed class RestartTests
             log.Disk.Root.Delete(snapshot);
         }
 
-        AssertUnusable(log.Disk, "no sound snapshot holds what was before");
+        AssertUnusable(log.Disk, "no valid snapshot covers the earlier entries");
     }
 
     [Fact]

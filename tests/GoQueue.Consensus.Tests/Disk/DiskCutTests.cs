@@ -96,7 +96,7 @@ public sealed class DiskCutTests
         MetadataLogUnusableException refusal = Assert.Throws<MetadataLogUnusableException>(
             () => RaftRecovery.Open(disk.Root, Genesis with { ClusterId = "other" }, Options, Self, Now, NullLogger.Instance));
 
-        Assert.Contains("another cluster", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("a cluster other than", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

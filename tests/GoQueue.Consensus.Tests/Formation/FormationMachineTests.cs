@@ -83,7 +83,7 @@ public sealed class FormationMachineTests
         Exchange(right, wrong);
         Exchange(right, wrong);
         Assert.Null(wrong.Record);
-        Assert.Contains("another list", wrong.Problem, StringComparison.Ordinal);
+        Assert.Contains("a different peer list", wrong.Problem, StringComparison.Ordinal);
         Assert.Equal(FormationStage.Accepted, right.Record!.Stage);
     }
 
@@ -97,7 +97,7 @@ public sealed class FormationMachineTests
         FormationMachine[] listed = [.. Enumerable.Range(0, 4).Where(i => i != added).Select(i => Make(i, list))];
         Array.ForEach(listed, node => Exchange(late, node));
         Assert.Null(late.Record);
-        Assert.Contains("not in the list", late.Problem, StringComparison.Ordinal);
+        Assert.Contains("not in the peer list", late.Problem, StringComparison.Ordinal);
         Gossip([.. listed, late]);
         Assert.All(listed, node => Assert.Equal((FormationStage.Formed, 3), (node.Record!.Stage, node.Record.Genesis.Voters.Count)));
         Assert.Equal(FormationStage.Joining, late.Record!.Stage);

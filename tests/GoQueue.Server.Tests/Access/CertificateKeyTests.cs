@@ -35,7 +35,7 @@ public sealed class CertificateKeyTests : IDisposable
 
         RestAnswer twice = await node.SendAsync(node.AdminKey, "POST", "/v1/admin/keys", """{"user":"ada","certificate":"billing.acme"}""");
         twice.IsRefused(HttpStatusCode.PreconditionFailed, "PRECONDITION_FAILED");
-        Assert.Contains("certificates of billing.acme stand for billing already", twice.Detail, StringComparison.Ordinal);
+        Assert.Contains("certificates for billing.acme are already mapped to billing", twice.Detail, StringComparison.Ordinal);
         string id = made.Json.GetProperty("key").GetProperty("id").GetString()!;
         Assert.Contains("renew the certificate", (await node.SendAsync(node.AdminKey, "POST", $"/v1/admin/keys/{id}/rotate", "{}")).Detail, StringComparison.Ordinal);
 
@@ -51,7 +51,7 @@ public sealed class CertificateKeyTests : IDisposable
 
         RestAnswer refused = await node.SendAsync(ada, "DELETE", $"/v1/admin/keys/{ada[4..16]}");
         refused.IsRefused(HttpStatusCode.PreconditionFailed, "PRECONDITION_FAILED");
-        Assert.Contains("nobody would be left with the role admin", refused.Detail, StringComparison.Ordinal);
+        Assert.Contains("no user would keep the admin role", refused.Detail, StringComparison.Ordinal);
 
         await node.CreateKeyAsync("bob", "admin");
         Assert.Equal(HttpStatusCode.NoContent, (await node.SendAsync(ada, "DELETE", $"/v1/admin/keys/{ada[4..16]}")).Status);

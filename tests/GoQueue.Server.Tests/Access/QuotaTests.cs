@@ -28,11 +28,11 @@ public sealed class QuotaTests
         Assert.Equal(HttpStatusCode.OK, (await node.SendAsync(acme, "POST", "/v1/transactions/begin", """{"transactionalId":"a"}""")).Status);
         RestAnswer refused = await node.SendAsync(acme, "POST", "/v1/transactions/begin", """{"transactionalId":"b"}""");
         refused.IsRefused(HttpStatusCode.Conflict, "QUOTA_EXCEEDED");
-        Assert.Contains($"{who} may have 1 open transactions and has 1, so this is more than its quota allows; end some, or ask an admin for more", refused.Detail, StringComparison.Ordinal);
+        Assert.Contains($"{who} has a quota of 1 open transactions and uses 1, so this request exceeds the quota; commit or abort open transactions, or ask an admin to raise the quota", refused.Detail, StringComparison.Ordinal);
 
         refused = await node.SendAsync(acme, "POST", "/v1/topics", """{"name":"bills"}""");
         refused.IsRefused(HttpStatusCode.Conflict, "QUOTA_EXCEEDED");
-        Assert.Contains($"{who} may have 1 topics and has 1, so this is more than its quota allows; delete some", refused.Detail, StringComparison.Ordinal);
+        Assert.Contains($"{who} has a quota of 1 topics and uses 1, so this request exceeds the quota; delete unused resources", refused.Detail, StringComparison.Ordinal);
 
         const string Later = """{"value":"later","delayMs":3600000}""";
         Assert.Equal(HttpStatusCode.OK, (await node.SendAsync(acme, "POST", "/v1/topics/orders/publish", Later)).Status);
@@ -84,7 +84,7 @@ public sealed class QuotaTests
         await node.ReadAsync("orders");
         RestAnswer refused = await node.SendAsync("GET", "/v1/topics/orders/partitions/0/messages");
         refused.IsRefused(HttpStatusCode.TooManyRequests, "OVERLOADED");
-        Assert.Contains("client reader has used up its quota of 1 read bytes/s: send this again in", refused.Detail, StringComparison.Ordinal);
+        Assert.Contains("client reader has exceeded its quota of 1 read bytes/s: retry in", refused.Detail, StringComparison.Ordinal);
         (await node.SendAsync("POST", "/v1/groups/g/poll", """{"topic":"orders"}""")).IsRefused(HttpStatusCode.TooManyRequests, "OVERLOADED");
         Assert.Equal(HttpStatusCode.OK, (await node.SendAsync("GET", "/v1/topics/orders")).Status);
         await SetAsync(node, """{"client":"reader","readBytesPerSecond":0}""");
@@ -114,7 +114,7 @@ public sealed class QuotaTests
             Assert.Equal(HttpStatusCode.OK, (await first.GetAsync(new Uri("/v1/topics", UriKind.Relative))).StatusCode);
             using HttpResponseMessage refused = await second.GetAsync(new Uri("/v1/topics", UriKind.Relative));
             Assert.Equal(HttpStatusCode.Conflict, refused.StatusCode);
-            Assert.Contains("client few may have 1 connections and has 1, so this is more than its quota allows; close or share some", await refused.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+            Assert.Contains("client few has a quota of 1 connections and uses 1, so this request exceeds the quota; close or share connections", await refused.Content.ReadAsStringAsync(), StringComparison.Ordinal);
             Assert.True(refused.Headers.ConnectionClose);
             Assert.Equal(HttpStatusCode.OK, (await first.GetAsync(new Uri("/v1/topics", UriKind.Relative))).StatusCode);
         }

@@ -105,7 +105,7 @@ public sealed class TenantTests
         }
 
         GoQueueException missing = await Assert.ThrowsAsync<GoQueueException>(() => beta.Admin.DescribeTopicAsync("invoices"));
-        Assert.Equal((ErrorCode.UnknownTopic, "no topic is named 'invoices'"), (missing.Code, missing.Detail));
+        Assert.Equal((ErrorCode.UnknownTopic, "topic 'invoices' does not exist"), (missing.Code, missing.Detail));
     }
 
     /// <summary>Whatever rules and roles say, and whether or not the other thing exists.</summary>
@@ -193,7 +193,7 @@ public sealed class TenantTests
         Assert.Equal(HttpStatusCode.OK, (await node.SendAsync(acme, "POST", "/v1/topics/orders/publish", message)).Status);
         RestAnswer refused = await node.SendAsync(acme, "POST", "/v1/topics/orders/publish", message);
         refused.IsRefused(HttpStatusCode.TooManyRequests, "OVERLOADED");
-        Assert.Contains("user billing has used up its quota of 10 published bytes/s", refused.Detail, StringComparison.Ordinal);
+        Assert.Contains("user billing has exceeded its quota of 10 published bytes/s", refused.Detail, StringComparison.Ordinal);
 
         RestAnswer stored = await node.SendAsync(acme, "GET", "/v1/topics/orders/partitions/0/offsets");
         Assert.Equal(sent + 1, stored.Json.GetProperty("highWatermark").GetInt64());

@@ -49,7 +49,7 @@ public sealed class AdminTests : IAsyncLifetime
         Assert.All((string[])["noControllerSinceMs", "fencedBrokersSinceMs", "offlineSinceMs", "underMinInSyncSinceMs", "underReplicatedSinceMs"], name => Assert.Equal((JsonValueKind.Null, JsonValueKind.Number), (well.GetProperty(name).ValueKind, ill.GetProperty(name).ValueKind)));
         Assert.Equal(Number(ill, "offlineSinceMs"), Number(await GetAsync("/v1/admin/health"), "offlineSinceMs")); // it began then, not now
         string problems = ill.GetProperty("problems").ToString();
-        Assert.All((string[])["quorum", "node n3", "1 partition without a leader", "acks=all is refused", "5 partitions with fewer"], part => Assert.Contains(part, problems, StringComparison.Ordinal));
+        Assert.All((string[])["quorum", "node n3", "1 partition without a leader", "acks=all is rejected", "5 partitions with a replica out of sync"], part => Assert.Contains(part, problems, StringComparison.Ordinal));
     }
 
     [Fact]

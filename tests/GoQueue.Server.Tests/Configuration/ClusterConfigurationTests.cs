@@ -53,8 +53,8 @@ public sealed class ClusterConfigurationTests : IDisposable
     {
         ConfigurationOutcome outcome = Load("--peers", "n1=a:7000,n2=b:7000", "--seed-dns", "gq:7000", "--set", "peer-tls.key=key.pem");
         Assert.Equal(2, outcome.Problems.Count);
-        Assert.Contains(outcome.Problems, problem => problem.Contains("one or the other", StringComparison.Ordinal));
-        Assert.Contains(outcome.Problems, problem => problem.Contains("peer-tls.certificate and peer-tls.ca is not given", StringComparison.Ordinal));
+        Assert.Contains(outcome.Problems, problem => problem.Contains("mutually exclusive", StringComparison.Ordinal));
+        Assert.Contains(outcome.Problems, problem => problem.Contains("peer-tls.certificate and peer-tls.ca is not set", StringComparison.Ordinal));
     }
 
     [Fact]

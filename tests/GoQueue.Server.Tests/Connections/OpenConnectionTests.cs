@@ -45,7 +45,7 @@ public sealed class OpenConnectionTests
             byte[] said = new byte[2000];
             int length = await third.ReceiveAsync(said);
             Assert.StartsWith("HTTP/1.1 503", Encoding.ASCII.GetString(said, 0, length), StringComparison.Ordinal);
-            Assert.Contains("127.0.0.1 has 2 connections to this node open, as many as http.max-connections-per-address allows", Encoding.ASCII.GetString(said, 0, length), StringComparison.Ordinal);
+            Assert.Contains("127.0.0.1 has 2 open connections to this node, the limit set by http.max-connections-per-address", Encoding.ASCII.GetString(said, 0, length), StringComparison.Ordinal);
         }
 
         await Eventually.TrueAsync(async () => (await ListAsync(node)).Count == 1, "the place is free again");

@@ -146,7 +146,7 @@ public sealed class ForwardingTests
         world.ShowAll();
         PublishReceipt receipt = await world[N2].Routes.PublishAsync(Publish("nobody"));
         Assert.Equal(ErrorCode.NotLeader, receipt.Error.Code);
-        Assert.Contains("no leader now", receipt.Error.Detail, StringComparison.Ordinal);
+        Assert.Contains("has no leader: none of its replicas", receipt.Error.Detail, StringComparison.Ordinal);
         Assert.All(world.Nodes, node => Assert.Equal(0, node.Here.Publishes));
     }
 

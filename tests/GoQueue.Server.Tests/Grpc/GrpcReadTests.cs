@@ -349,7 +349,7 @@ public sealed partial class GrpcReadTests
         Assert.Equal("a", Assert.Single((await call.ReadAsync<SubscribeResponse>())!.Messages).Value.ToStringUtf8());
         GrpcAnswer answer = await call.EndAsync();
         Assert.Equal((StatusCode.DataLoss, "CORRUPT_LOG"), (answer.Status, answer.ErrorName));
-        Assert.Contains("go on reading at 2", answer.Message);
+        Assert.Contains("resume reading at 2", answer.Message);
     }
 
     [Fact]

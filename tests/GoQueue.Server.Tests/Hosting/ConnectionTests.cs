@@ -47,7 +47,7 @@ public sealed class ConnectionTests
         using Socket socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         await socket.ConnectAsync(node.Host.Addresses.Grpc);
         await SendAsync(socket, "\u0016\u0003\u0001 a handshake");
-        Assert.Contains("write http://", await ReadToEndAsync(socket), StringComparison.Ordinal);
+        Assert.Contains("use http://", await ReadToEndAsync(socket), StringComparison.Ordinal);
     }
 
     [Fact]

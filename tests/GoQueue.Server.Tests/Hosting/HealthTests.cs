@@ -71,7 +71,7 @@ public sealed class HealthTests
         await using TestNode node = await TestNode.StartAsync(wrap: broker => broker with { Metadata = shown });
         Assert.Contains("not registered", (await NotReadyAsync()).GetProperty("reasons").ToString(), StringComparison.Ordinal);
         shown.Show(state.Image);
-        Assert.Contains("does not hear", (await NotReadyAsync()).GetProperty("reasons").ToString(), StringComparison.Ordinal);
+        Assert.Contains("is not receiving heartbeats", (await NotReadyAsync()).GetProperty("reasons").ToString(), StringComparison.Ordinal);
         state.Apply(new AlterBrokerCommand(new NodeId("node-1"), new BrokerEpoch(1), BrokerChange.Unfence), 1);
         shown.Show(state.Image);
         Assert.Equal(HttpStatusCode.OK, (await node.SendAsync("GET", "/ready")).Status);

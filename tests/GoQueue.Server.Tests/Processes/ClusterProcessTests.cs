@@ -38,7 +38,7 @@ public sealed class ClusterProcessTests : IDisposable
     {
         Start("n1");
         Start("n2");
-        await Eventually.TrueAsync(() => Log("n1").Contains("not been heard: n3", StringComparison.Ordinal), "two of three wait, and say for whom");
+        await Eventually.TrueAsync(() => Log("n1").Contains("not responded: n3", StringComparison.Ordinal), "two of three wait, and say for whom");
         Start("n3");
         foreach (string node in Nodes)
         {

@@ -82,10 +82,10 @@ public sealed class DelayedTests(NodeFixture fixture) : IClassFixture<NodeFixtur
         string topic = await FreshTopicAsync();
         RestAnswer offset = await node.SendAsync("DELETE", $"/v1/topics/{topic}/delayed/0/4711");
         offset.IsRefused(HttpStatusCode.Conflict, "ALREADY_DELIVERED");
-        Assert.Contains("no message waits under offset 4711", offset.Detail, StringComparison.Ordinal);
+        Assert.Contains("no delayed message is pending at offset 4711", offset.Detail, StringComparison.Ordinal);
         RestAnswer key = await node.SendAsync("DELETE", $"/v1/topics/{topic}/delayed/never");
         key.IsRefused(HttpStatusCode.Conflict, "ALREADY_DELIVERED");
-        Assert.Contains("no message waits under schedule key 'never'", key.Detail, StringComparison.Ordinal);
+        Assert.Contains("no delayed message is pending with schedule key 'never'", key.Detail, StringComparison.Ordinal);
     }
 
     [Fact]

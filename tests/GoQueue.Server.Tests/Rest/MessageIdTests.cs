@@ -50,7 +50,7 @@ public sealed class MessageIdTests(NodeFixture fixture) : IClassFixture<NodeFixt
     [Theory]
     [InlineData("""{"value":1,"messageId":""}""", null, "empty")]
     [InlineData("""{"value":1}""", "\"\"", "empty")]
-    [InlineData("""{"value":1,"messageId":"a"}""", "b", "leave one of them out")]
+    [InlineData("""{"value":1,"messageId":"a"}""", "b", "omit one of them")]
     public async Task What_makes_no_sense_is_refused(string message, string? key, string why)
     {
         string topic = await FreshTopicAsync();

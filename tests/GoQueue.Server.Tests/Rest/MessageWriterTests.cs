@@ -42,7 +42,7 @@ public sealed class MessageWriterTests
         MessageWriter writer = new(json, 0, Offset.Zero, Now, 100, 1 << 20);
         Error? error = WriteAll(writer, [.. Messages(0, 3), .. damaged]);
         Assert.Equal(ErrorCode.CorruptLog, error!.Value.Code);
-        Assert.Contains("go on at 5", error.Value.Detail, StringComparison.Ordinal);
+        Assert.Contains("resume reading at 5", error.Value.Detail, StringComparison.Ordinal);
         Assert.Equal((3, 3L), (writer.Count, writer.Next.Value));
     }
 

@@ -187,10 +187,10 @@ public sealed class PublishTests(NodeFixture fixture) : IClassFixture<NodeFixtur
         { "{\"value\":1,\"valueBase64\":\"\"}", "twice" },
         { "{\"value\":1,\"\\u0076alue\":2}", "twice" },
         { "{\"key\":\"a\",\"keyBase64\":\"\",\"value\":1}", "twice" },
-        { "{\"value\":{\"a\":1,\"a\":2}}", "stands twice" },
-        { "{\"value\":{\"a\":1,\"\\u0061\":2}}", "stands twice" },
-        { "{\"value\":[{\"x\":{\"a\":1,\"b\":{},\"a\":2}}]}", "stands twice" },
-        { "{\"headers\":{\"a\":\"1\",\"a\":\"2\"},\"value\":1}", "stands twice" },
+        { "{\"value\":{\"a\":1,\"a\":2}}", "appears twice" },
+        { "{\"value\":{\"a\":1,\"\\u0061\":2}}", "appears twice" },
+        { "{\"value\":[{\"x\":{\"a\":1,\"b\":{},\"a\":2}}]}", "appears twice" },
+        { "{\"headers\":{\"a\":\"1\",\"a\":\"2\"},\"value\":1}", "appears twice" },
         { "{\"value\":\"\\ud800\"}", "surrogate" },
         { "{\"value\":\"\\udc00x\"}", "surrogate" },
         { "{\"value\":\"\\ud800\\ud800\"}", "surrogate" },
@@ -210,13 +210,13 @@ public sealed class PublishTests(NodeFixture fixture) : IClassFixture<NodeFixtur
         { "{\"headers\":{\"a\":{\"$base64\":\"QQ==\",\"b\":1}},\"value\":1}", "$base64" },
         { "{\"headers\":{\"a\":[[\"b\"]]},\"value\":1}", "expected a string, null" },
         { "{\"partition\":\"0\",\"value\":1}", "partition is a string" },
-        { "{\"partition\":-1,\"value\":1}", "whole number" },
-        { "{\"partition\":1.5,\"value\":1}", "whole number" },
-        { "{\"partition\":99999999999,\"value\":1}", "whole number" },
+        { "{\"partition\":-1,\"value\":1}", "must be an integer" },
+        { "{\"partition\":1.5,\"value\":1}", "must be an integer" },
+        { "{\"partition\":99999999999,\"value\":1}", "must be an integer" },
         { "{\"priority\":\"urgent\",\"value\":1}", "critical, high" },
         { "{\"priority\":\"an unusually long name of a lane\",\"value\":1}", "critical, high" },
         { "{\"priority\":1,\"value\":1}", "priority is a number" },
-        { "{\"ttl\":1,\"value\":1}", "'ttl', which is not known" },
+        { "{\"ttl\":1,\"value\":1}", "unknown field 'ttl'" },
         { "{\"value\":" + new string('[', 32) + new string(']', 32) + "}", "not valid JSON" },
         { "{\"value\":" + new string('[', 100_000) + "}", "not valid JSON" },
         { "{\"value\":\"a\u0001b\"}", "not valid JSON" },
@@ -261,7 +261,7 @@ public sealed class PublishTests(NodeFixture fixture) : IClassFixture<NodeFixtur
         await node.PublishAsync(topic, "{\"value\":{" + many + "}}");
         RestAnswer answer = await node.SendAsync("POST", $"/v1/topics/{topic}/publish", "{\"value\":{" + many + ",\"k19999\":0}}");
         answer.IsRefused(HttpStatusCode.BadRequest, "MALFORMED_REQUEST");
-        Assert.Contains("'k19999' stands twice", answer.Detail, StringComparison.Ordinal);
+        Assert.Contains("'k19999' appears twice", answer.Detail, StringComparison.Ordinal);
     }
 
     [Theory]

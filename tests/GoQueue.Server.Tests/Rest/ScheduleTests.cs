@@ -42,11 +42,11 @@ public sealed class ScheduleTests(NodeFixture fixture) : IClassFixture<NodeFixtu
     }
 
     [Theory]
-    [InlineData(""" "every":"10m","cron":"* * * * *" """, "one of them")]
+    [InlineData(""" "every":"10m","cron":"* * * * *" """, "either an interval or a cron expression")]
     [InlineData(""" "every":"10" """, "10m")]
     [InlineData(""" "every":"10m","timeZone":"Europe/Berlin" """, "time of day")]
     [InlineData(""" "cron":"0 9 * *" """, "five")]
-    [InlineData(""" "cron":"0 0 30 2 *" """, "never comes")]
+    [InlineData(""" "cron":"0 0 30 2 *" """, "never matches")]
     [InlineData(""" "cron":"0 9 * * *","timeZone":"Europe/Berln" """, "Europe/Berlin")]
     [InlineData(""" "every":"10m","startAt":"2030-01-01T00:00:00" """, "zone")]
     public async Task A_rule_that_makes_no_sense_is_refused_with_what_to_do(string rule, string advice)

@@ -39,9 +39,9 @@ public sealed class SchemaRegistryTests(NodeFixture fixture) : IClassFixture<Nod
         JsonElement refused = await SendAsync("POST", "/subjects/strict/versions", Body(OtherType), HttpStatusCode.Conflict);
         JsonElement check = await SendAsync("POST", "/compatibility/subjects/strict/versions/latest?verbose=True", Body(OtherType));
 
-        Assert.Contains("/id/: int may come, string is expected", refused.GetProperty("message").GetString(), StringComparison.Ordinal);
+        Assert.Contains("/id/: the writer may write int, but the reader expects string", refused.GetProperty("message").GetString(), StringComparison.Ordinal);
         Assert.False(check.GetProperty("is_compatible").GetBoolean());
-        Assert.Contains("int may come", check.GetProperty("messages")[0].GetString(), StringComparison.Ordinal);
+        Assert.Contains("the writer may write int", check.GetProperty("messages")[0].GetString(), StringComparison.Ordinal);
         Assert.True((await SendAsync("POST", "/compatibility/subjects/strict/versions", Body(TwoFields))).GetProperty("is_compatible").GetBoolean());
 
         await SendAsync("PUT", "/config/strict", """{"compatibility":"NONE"}""");
@@ -89,7 +89,7 @@ public sealed class SchemaRegistryTests(NodeFixture fixture) : IClassFixture<Nod
     }
 
     [Theory]
-    [InlineData(2 << 20, "at most 1048576")]
+    [InlineData(2 << 20, "the limit is 1048576")]
     [InlineData(5 << 20, "http.max-body-bytes")]
     public async Task A_huge_schema_is_refused_with_what_is_allowed(int length, string allowed)
     {

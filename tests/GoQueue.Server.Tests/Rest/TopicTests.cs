@@ -125,15 +125,15 @@ public sealed class TopicTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     public async Task A_wrong_topic_is_refused(string body, string code) => (await node.SendAsync("POST", "/v1/topics", body)).IsRefused(HttpStatusCode.BadRequest, code);
 
     [Theory]
-    [InlineData("/v1/topics", """{"name":"r1","partition":3}""", "there is no field 'partition'; did you mean partitions?")]
-    [InlineData("/v1/topics", """{"name":"r1","partitions":"3"}""", "partitions is not a whole number of that size")]
-    [InlineData("/v1/topics", """{"name":"r1","partitions":3000000000}""", "partitions is not a whole number of that size")]
+    [InlineData("/v1/topics", """{"name":"r1","partition":3}""", "unknown field 'partition'; did you mean partitions?")]
+    [InlineData("/v1/topics", """{"name":"r1","partitions":"3"}""", "partitions is not an integer in the allowed range")]
+    [InlineData("/v1/topics", """{"name":"r1","partitions":3000000000}""", "partitions is not an integer in the allowed range")]
     [InlineData("/v1/topics", """{"name":"r1","settings":{"deadLetter":1}}""", "settings.deadLetter is not true or false")]
-    [InlineData("/v1/topics", """{"name":"r1","name":"r2"}""", "name is there twice")]
+    [InlineData("/v1/topics", """{"name":"r1","name":"r2"}""", "name appears twice")]
     [InlineData("/v1/topics", """{"name":null}""", "name is null")]
-    [InlineData("/v1/topics", """{"partitions":1}""", "the body has no field name, which is needed")]
+    [InlineData("/v1/topics", """{"partitions":1}""", "the body lacks the required field name")]
     [InlineData("/v1/topics", "[]", "the body is not an object")]
-    [InlineData("/v1/groups/g/commit", """{"offsets":[{"topic":"t","partition":0}]}""", "offsets[0] has no field offset, which is needed")]
+    [InlineData("/v1/groups/g/commit", """{"offsets":[{"topic":"t","partition":0}]}""", "offsets[0] lacks the required field offset")]
     [InlineData("/v1/groups/g/reset-offsets", """{"topic":"t","to":1,"time":true}""", "time is not text")]
     [InlineData("/v1/groups/g/ack", """{"receipts":{}}""", "receipts is not a list")]
     public async Task A_body_of_the_wrong_form_is_refused_in_words_of_the_interface(string path, string body, string detail)

@@ -45,7 +45,7 @@ public sealed class TraceTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     }
 
     [Theory]
-    [InlineData("/v1/traces/4BF92F3577B34DA6A3CE929D0E0E4736", "lower case")]
+    [InlineData("/v1/traces/4BF92F3577B34DA6A3CE929D0E0E4736", "lowercase")]
     [InlineData("/v1/traces/search?offset=1", "topic and partition")]
     [InlineData("/v1/traces/search?status=lost", "dead-lettered")]
     [InlineData("/v1/traces/search?minDuration=long", "500ms")]

@@ -54,14 +54,14 @@ public sealed class ChangingSettingsTests
     [Theory]
     [InlineData("""{"set":[{"key":"http-port","value":"1"}]}""", "takes a restart")]
     [InlineData("""{"set":[{"key":"log-levle","value":"debug"}]}""", "did you mean log-level?")]
-    [InlineData("""{"set":[{"key":"log-level","value":"loud"}]}""", "allowed is trace, debug")]
+    [InlineData("""{"set":[{"key":"log-level","value":"loud"}]}""", "expected trace, debug")]
     [InlineData("""{"set":[{"key":"log-level","value":"debug"},{"key":"http.max-connections","value":"0"}]}""", "http.max-connections = '0'")]
-    [InlineData("""{"set":[{"key":"log-level","value":"debug"}],"unset":["log-level"]}""", "named twice")]
+    [InlineData("""{"set":[{"key":"log-level","value":"debug"}],"unset":["log-level"]}""", "specified twice")]
     [InlineData("""{"set":[{"key":"http.max-body-bytes","value":"256MiB"}]}""", "http.body-memory")]
-    [InlineData("""{"node":"node-1","set":[{"key":"replication.reassignment-rate","value":"1MiB"}]}""", "without naming a node")]
+    [InlineData("""{"node":"node-1","set":[{"key":"replication.reassignment-rate","value":"1MiB"}]}""", "without specifying a node")]
     [InlineData("""{"node":"n9","set":[{"key":"log-level","value":"debug"}]}""", "n9")]
     [InlineData("""{"node":"no node","set":[{"key":"log-level","value":"debug"}]}""", "node id")]
-    [InlineData("{}", "nothing is to be set")]
+    [InlineData("{}", "no setting to set or unset")]
     public async Task What_cannot_be_is_refused_whole_and_says_why(string body, string why)
     {
         await using TestNode node = await TestNode.StartAsync();

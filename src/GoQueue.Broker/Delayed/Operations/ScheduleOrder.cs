@@ -91,7 +91,8 @@ internal static class ScheduleOrder
             repeats[i] = new RepeatedMessage(from.ReadInt32(), new Offset(from.ReadNumber()), new UnixMillis(from.ReadInt64()));
         }
 
-        receipt = receipt.Replicas == Misplaced ? PublishReceipt.Refused(ErrorCode.PreconditionFailed, "partitions were added that have the keys of the messages") : receipt;
+        receipt = receipt.Replicas == Misplaced ? PublishReceipt.Refused(ErrorCode.PreconditionFailed,
+            "the keys of these messages moved to newly added partitions") : receipt;
         return from.IsAtEnd ? receipt with { Repeats = repeats.Length > 0 ? repeats : null } : null;
     }
 }

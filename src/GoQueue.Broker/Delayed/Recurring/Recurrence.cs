@@ -36,18 +36,19 @@ internal sealed class Recurrence
     {
         if (rule.EveryMillis != 0 == rule.Cron.Length > 0)
         {
-            return Wrong("a schedule has an interval or a cron expression, one of them");
+            return Wrong("a schedule requires either an interval or a cron expression, but not both");
         }
 
         if (rule.StartAt.Value > End)
         {
-            return Wrong("the start is behind the year 9999");
+            return Wrong("the start time is after the year 9999");
         }
 
         if (rule.Cron.Length == 0)
         {
             return rule.EveryMillis is < ShortestMillis or > LongestMillis ? Wrong("the interval is shorter than a second or longer than ten years")
-                : rule.TimeZone.Length > 0 ? Wrong("an interval counts time and has no time zone; for a time of day use a cron expression")
+                : rule.TimeZone.Length > 0 ? Wrong(
+                    "a time zone cannot be combined with an interval; use a cron expression to schedule a time of day")
                 : rule;
         }
 
@@ -62,7 +63,8 @@ internal sealed class Recurrence
         }
 
         ScheduleRule checkedRule = rule with { Cron = string.Join(' ', Fields(rule.Cron)), TimeZone = zone.Id };
-        return new Recurrence(checkedRule, cron, zone).Next(now) is null ? Wrong($"the cron expression '{rule.Cron}' never comes: no such day is in the calendar") : checkedRule;
+        return new Recurrence(checkedRule, cron, zone).Next(now) is null ? Wrong(
+            $"the cron expression '{rule.Cron}' never matches: the date does not exist") : checkedRule;
     }
 
     /// <summary>Of a rule that was checked, perhaps on another node: where its time zone is not known, it is read in UTC.</summary>
@@ -109,7 +111,7 @@ internal sealed class Recurrence
         cron = null;
         if (text.Length > MaxCronLength || text.Any(static c => c is > '~' or < ' ' and not '\t'))
         {
-            mistake = $"the cron expression has other characters than letters, digits and signs, or more than {MaxCronLength}";
+            mistake = $"the cron expression must consist of at most {MaxCronLength} printable ASCII characters";
             return false;
         }
 
@@ -117,7 +119,9 @@ internal sealed class Recurrence
         bool isMacro = text.TrimStart().StartsWith('@');
         if (!isMacro && fields.Length is not (5 or 6))
         {
-            mistake = $"the cron expression '{text}' has {fields.Length} fields: it takes five (minute hour day month weekday), or six with seconds first, for example '0 9 * * MON-FRI'";
+            mistake =
+                $"the cron expression '{text}' has {fields.Length} fields; expected five (minute hour day month weekday), or six with "
+                + "seconds first, for example '0 9 * * MON-FRI'";
             return false;
         }
 
@@ -129,7 +133,9 @@ internal sealed class Recurrence
         }
         catch (Exception refused) when (refused is CronFormatException or MissingSeedException)
         {
-            mistake = $"the cron expression '{text}' is not one: {refused.Message.Trim()} It is minute hour day month weekday, for example '0 9 * * MON-FRI'";
+            mistake =
+                $"the cron expression '{text}' is invalid: {refused.Message.Trim()} The format is minute hour day month weekday, for "
+                + "example '0 9 * * MON-FRI'";
             return false;
         }
     }

@@ -19,7 +19,8 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DueRounds ro
 
     private UnixMillis Now => UnixMillis.From(environment.Time);
 
-    public static Error Exists(string name) => new(ErrorCode.ScheduleAlreadyExists, $"there is another schedule '{name}': delete it first, or choose another name");
+    public static Error Exists(string name) => new(ErrorCode.ScheduleAlreadyExists,
+        $"a different schedule named '{name}' already exists: delete it first, or choose another name");
 
     public async ValueTask<OperationReply> CreateAsync(PartitionLoop partition, RecurringOrder order)
     {
@@ -32,7 +33,8 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DueRounds ro
 
         if (order.Batch.Length > MaxMessageBytes)
         {
-            return OperationReply.Refused(ErrorCode.MessageTooLarge, $"the message of a schedule has {order.Batch.Length} bytes, and {MaxMessageBytes} are allowed");
+            return OperationReply.Refused(ErrorCode.MessageTooLarge,
+                $"the message of the schedule has {order.Batch.Length} bytes; the limit is {MaxMessageBytes}");
         }
 
         await rounds.Begun; // the first run must not follow from a clock that is wrong
@@ -103,7 +105,8 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DueRounds ro
 
         if (known.Length >= SchedulePart.MaxRecurring)
         {
-            return OperationReply.Refused(ErrorCode.TooManySchedules, $"partition {partition.Partition.Partition} has {known.Length} schedules, and no more are allowed; delete some");
+            return OperationReply.Refused(ErrorCode.TooManySchedules,
+                $"partition {partition.Partition.Partition} has reached the limit of {known.Length} schedules; delete unused schedules");
         }
 
         UnixMillis first = Recurrence.Of(order.Rule, out _).Next(now)!.Value;

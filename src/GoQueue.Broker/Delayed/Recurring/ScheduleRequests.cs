@@ -38,7 +38,9 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, TimeProvider tim
         if (all.FirstOrDefault(known => known.Name == name) is { } same ? same.Partition != home : all.Length >= SchedulePart.MaxRecurring)
         {
             return all.Any(known => known.Name == name) ? RecurringTable.Exists(name)
-                : new Error(ErrorCode.TooManySchedules, $"topic {topic.Name} has {all.Length} schedules, and {SchedulePart.MaxRecurring} are allowed; delete some, or publish single messages with deliverAt");
+                : new Error(ErrorCode.TooManySchedules,
+                    $"topic {topic.Name} has {all.Length} schedules and the limit is {SchedulePart.MaxRecurring}; delete unused "
+                    + "schedules, or publish individual messages with deliverAt");
         }
 
         using OperationReply reply = await routes.OperateAsync(new TopicPartition(topic.Id, home), new RecurringOrder(name, meant, Named(batch.Span, name)) { Producer = ProducerHeader.Encode(producer) }.ToOperation(), cancellationToken);
@@ -154,7 +156,7 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, TimeProvider tim
     private static Result<ScheduleDescription[]> Read(OperationReply reply, PartitionIndex partition) =>
         reply.Error.Code != ErrorCode.None ? reply.Error
         : RecurringQuestion.ReadReply(reply.Body.Span, partition) is { } schedules ? schedules
-        : new Error(ErrorCode.Internal, $"the leader of partition {partition} answered something else than schedules");
+        : new Error(ErrorCode.Internal, $"the leader of partition {partition} returned an unexpected response to a request for schedules");
 
     private static Error Unknown(TopicImage topic, string name) => new(ErrorCode.UnknownSchedule, $"topic {topic.Name} has no schedule '{name}'");
 }

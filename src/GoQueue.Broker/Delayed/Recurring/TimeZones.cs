@@ -15,7 +15,8 @@ internal static class TimeZones
     {
         if (name.Length > MaxLength)
         {
-            return new Error(ErrorCode.InvalidArgument, $"no time zone has a name of {name.Length} letters; use an IANA name such as Europe/Berlin, or UTC");
+            return new Error(ErrorCode.InvalidArgument,
+                $"a name of {name.Length} characters is not a valid time zone; use an IANA name such as Europe/Berlin, or UTC");
         }
 
         string wanted = name.Trim().Replace(' ', '_');
@@ -39,7 +40,7 @@ internal static class TimeZones
     {
         if (all.Count < 10)
         {
-            return $"there is no time zone '{name}' on this node: it has no time zone data; install the package tzdata, or use UTC";
+            return $"unknown time zone '{name}': this node has no time zone data; install the package tzdata, or use UTC";
         }
 
         int most = (wanted.Length - wanted.LastIndexOf('/') - 1) / 3; // letters that may be wrong
@@ -48,7 +49,7 @@ internal static class TimeZones
             .. all.Select(zone => (zone.Id, Distance: Distance(wanted, zone.Id))).Where(one => one.Distance <= most).OrderBy(static one => one.Distance)
                 .ThenBy(static one => one.Id, StringComparer.Ordinal).Take(MaxSuggestions).Select(static one => one.Id),
         ];
-        return $"there is no time zone '{name}'; " + (near.Length > 0 ? $"did you mean {string.Join(" or ", near)}?" : "use an IANA name such as Europe/Berlin, or UTC");
+        return $"unknown time zone '{name}'; " + (near.Length > 0 ? $"did you mean {string.Join(" or ", near)}?" : "use an IANA name such as Europe/Berlin, or UTC");
     }
 
     /// <summary>How many letters differ, of the whole name or of the place in it.</summary>

@@ -63,7 +63,7 @@ internal sealed partial class LeaderFetcher
 
         if (isLost)
         {
-            Log.FetchFailed(environment.Logger, leader, new Error(ErrorCode.Timeout, "an answer was lost"));
+            Log.FetchFailed(environment.Logger, leader, new Error(ErrorCode.Timeout, "a response was lost"));
             Ended(isFine: false, late);
         }
     }

@@ -147,7 +147,7 @@ internal sealed class Shipments
             }
             catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
             {
-                failed ??= new Error(ErrorCode.ShuttingDown, "the node stops");
+                failed ??= new Error(ErrorCode.ShuttingDown, "the node is shutting down");
             }
             catch (IOException failure)
             {

@@ -64,7 +64,8 @@ internal sealed class PendingServer(PartitionTable table, ReassignmentThrottle t
             return error;
         }
 
-        return loop.Status.LeadingEpoch != asker.LeaderEpoch ? new Error(ErrorCode.NotLeader, $"partition {asker.Partition} is not led here in epoch {asker.LeaderEpoch}")
+        return loop.Status.LeadingEpoch != asker.LeaderEpoch ? new Error(ErrorCode.NotLeader,
+            $"this node is not the leader of partition {asker.Partition} in epoch {asker.LeaderEpoch}")
             : loop.PendingFilesOf(part) is { } files ? (loop, files)
             : new Error(ErrorCode.MalformedRequest, $"part {part} of the fold has no files");
     }

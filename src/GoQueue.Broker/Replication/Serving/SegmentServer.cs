@@ -57,6 +57,7 @@ internal sealed class SegmentServer(PartitionTable table, ReassignmentThrottle t
             return error;
         }
 
-        return loop.Status.LeadingEpoch == asker.LeaderEpoch ? loop : new Error(ErrorCode.NotLeader, $"partition {asker.Partition} is not led here in epoch {asker.LeaderEpoch}");
+        return loop.Status.LeadingEpoch == asker.LeaderEpoch ? loop : new Error(ErrorCode.NotLeader,
+            $"this node is not the leader of partition {asker.Partition} in epoch {asker.LeaderEpoch}");
     }
 }

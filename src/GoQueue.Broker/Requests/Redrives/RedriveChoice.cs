@@ -44,10 +44,10 @@ public sealed record RedriveChoice
         string[] parts =
         [
             .. Reason is null ? Array.Empty<string>() : [Reason.Length == 0 ? "without a reason" : $"reason: {Reason}"],
-            .. ReasonPart is null ? Array.Empty<string>() : [$"reason with: {ReasonPart}"],
-            .. Group is null ? Array.Empty<string>() : [$"given up by {Group}"],
+            .. ReasonPart is null ? Array.Empty<string>() : [$"reason contains: {ReasonPart}"],
+            .. Group is null ? Array.Empty<string>() : [$"group: {Group}"],
             .. Key is null ? Array.Empty<string>() : [$"key: {Key}"],
-            .. Letters is null ? Array.Empty<string>() : [$"{Letters.Count} single ones"],
+            .. Letters is null ? Array.Empty<string>() : [$"{Letters.Count} individual messages"],
         ];
         return parts.Length == 0 ? "all" : string.Join("; ", parts);
     }

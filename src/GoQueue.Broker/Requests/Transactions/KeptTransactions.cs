@@ -145,7 +145,9 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
 
         TransactionId client = new(identity.Id, identity.Epoch);
         return !all.TryGet(transactionalId, out TransactionImage? known) ? MustExchange(transactionalId)
-            : !known.MayExchange(client) ? new Error(ErrorCode.InvalidProducerEpoch, $"a newer client began with the transactional id {transactionalId}; give each running client its own")
+            : !known.MayExchange(client) ? new Error(ErrorCode.InvalidProducerEpoch,
+                $"this producer was fenced by a newer client with the transactional id {transactionalId}; give each running client its "
+                + "own id")
             : known.MeantBy(client) != known.Current ? MustExchange(transactionalId)
             : known;
     }
@@ -172,7 +174,9 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
     }
 
     private static Error MustExchange(string transactionalId) =>
-        new(ErrorCode.UnknownProducer, $"the transaction of {transactionalId} was ended, or opened at another connection; abort it, and begin anew with the identity");
+        new(ErrorCode.UnknownProducer,
+            $"the transaction of {transactionalId} has ended or was opened on another connection; abort it and initialize the producer "
+            + "again");
 
     private static ProducerIdentity IdentityOf(TransactionId id) => new(id.Producer, id.Epoch);
 

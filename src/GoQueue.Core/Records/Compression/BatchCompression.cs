@@ -38,5 +38,5 @@ internal static class BatchCompression
 
     public static Error TooLarge(CompressionCodec codec, int compressedBytes, int maxBytes) => new(
         ErrorCode.DecompressionTooLarge,
-        $"{compressedBytes} bytes of {codec} records inflate to more than the {maxBytes} bytes allowed");
+        $"{compressedBytes} bytes of {codec} records decompress to more than the limit of {maxBytes} bytes");
 }

@@ -41,7 +41,7 @@ internal static class SnappyCodec
         bool isFramed = compressed.StartsWith(FramingMagic);
         if (isFramed && compressed.Length < FramingHeader.Length)
         {
-            return Corrupt("the framing header is cut off");
+            return Corrupt("the framing header is truncated");
         }
 
         // First pass: add up the announced sizes, which allocates nothing and refuses what is too large. Second pass: inflate.
@@ -70,7 +70,7 @@ internal static class SnappyCodec
             if (!TryDecode(block, output.AsSpan(written, length)))
             {
                 ArrayPool<byte>.Shared.Return(output);
-                return Corrupt("a block is damaged");
+                return Corrupt("a block is corrupt");
             }
 
             written += length;
@@ -132,5 +132,5 @@ internal static class SnappyCodec
         }
     }
 
-    private static Error Corrupt(string problem) => RecordBatchValidator.Corrupt($"the records are not sound snappy data: {problem}");
+    private static Error Corrupt(string problem) => RecordBatchValidator.Corrupt($"the records are not valid snappy data: {problem}");
 }

@@ -84,7 +84,7 @@ internal static class StreamCodec
         catch (Exception damage) when (damage is not OutOfMemoryException) // each library has its own ways to say that bytes are damaged
         {
             ArrayPool<byte>.Shared.Return(output);
-            return RecordBatchValidator.Corrupt($"the records are not sound {codec} data: {damage.Message}");
+            return RecordBatchValidator.Corrupt($"the records are not valid {codec} data: {damage.Message}");
         }
 
         inflated = new InflatedRecords(output, length);

@@ -105,7 +105,8 @@ internal sealed class CallBody(PipeReader input, bool expectsMessage, GrpcLimits
         unread = default;
     }
 
-    private void Expire() => End(Refusal.Of(Core.ErrorCode.Timeout, $"a message did not arrive whole within {limits.MessageTimeout.TotalSeconds} s"));
+    private void Expire() => End(Refusal.Of(Core.ErrorCode.Timeout,
+        $"a message was not received completely within {limits.MessageTimeout.TotalSeconds} s"));
 
     private static RpcException Gone() => new(new Status(StatusCode.Cancelled, "the client cancelled the call"));
 }

@@ -24,7 +24,7 @@ internal static class CallHeaders
 
         string timeout = timeouts.ToString();
         return timeout.Length is < 2 or > MaxTimeoutDigits + 1 || timeout.AsSpan(0, timeout.Length - 1).ContainsAnyExceptInRange('0', '9') || !"HMSmun".Contains(timeout[^1])
-            ? Refusal.Of(ErrorCode.MalformedRequest, "grpc-timeout is one to eight digits and one of H M S m u n")
+            ? Refusal.Of(ErrorCode.MalformedRequest, "grpc-timeout must be one to eight digits followed by one of H M S m u n")
             : timeout.AsSpan(0, timeout.Length - 1).ContainsAnyExcept('0') ? null : new RpcException(new Status(StatusCode.DeadlineExceeded, "the deadline of the call has passed"));
     }
 

@@ -25,9 +25,11 @@ internal static class Refusal
 
     /// <summary>A message over the limit of this listener, which is not the limit of a topic.</summary>
     public static RpcException TooLarge(int maxBytes) => Of(
-        new Error(ErrorCode.MessageTooLarge, $"the message is larger than the {maxBytes} bytes that this server takes over gRPC (grpc.max-message-bytes)"), status: StatusCode.ResourceExhausted);
+        new Error(ErrorCode.MessageTooLarge,
+            $"the message exceeds this server's gRPC limit of {maxBytes} bytes (grpc.max-message-bytes)"), status: StatusCode.ResourceExhausted);
 
-    public static RpcException NodeStops() => Of(ErrorCode.ShuttingDown, "the node is starting or stopping; call again soon, or another node");
+    public static RpcException NodeStops() => Of(ErrorCode.ShuttingDown,
+        "the node is starting or stopping; retry shortly, or use another node");
 
     /// <summary>A refusal about a partition: one that says that it is not led here says where it is.</summary>
     public static RpcException Of(Error error, IPartitionRoutes routes, TopicPartition partition) =>

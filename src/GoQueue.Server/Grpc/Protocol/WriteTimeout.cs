@@ -60,7 +60,7 @@ internal sealed class WriteTimeout(HttpContext http, GrpcLimits limits, CallWatc
         watch?.Disarm();
         if (isGone || watch is { HasFired: true })
         {
-            throw new RpcException(new Status(StatusCode.Cancelled, "the client is gone, or did not read"));
+            throw new RpcException(new Status(StatusCode.Cancelled, "the client disconnected or stopped reading"));
         }
     }
 }

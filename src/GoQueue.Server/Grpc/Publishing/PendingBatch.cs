@@ -133,7 +133,7 @@ internal sealed class PendingBatch
         catch (Exception failure)
         {
             stream!.Fail(failure);
-            receipt = PublishReceipt.Refused(ErrorCode.Internal, "the server failed; its log has more");
+            receipt = PublishReceipt.Refused(ErrorCode.Internal, "internal server error; see the server log");
         }
 
         stream!.Answer(this, receipt);

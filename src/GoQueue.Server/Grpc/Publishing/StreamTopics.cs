@@ -32,7 +32,7 @@ internal sealed class StreamTopics(ITopicRequests topics, StreamAccess access)
 
         if (current is null)
         {
-            return new Error(ErrorCode.InvalidArgument, "the first request of a stream names a topic");
+            return new Error(ErrorCode.InvalidArgument, "the first request of a stream must specify a topic");
         }
 
         if (access.Refuse(current.Name, ref current.Decided) is { } denied)

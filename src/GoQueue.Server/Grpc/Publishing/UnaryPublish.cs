@@ -55,12 +55,12 @@ internal sealed class UnaryPublish : IDisposable
     {
         if (!request.TryParse(new ReadOnlySequence<byte>(message, 0, messageBytes), limits.MaxPublishMessages))
         {
-            return new Error(ErrorCode.MalformedRequest, "not a PublishRequest: the bytes do not parse");
+            return new Error(ErrorCode.MalformedRequest, "the request is not a valid PublishRequest");
         }
 
         if (request.Messages.Count is 0 || request.Messages.Count > limits.MaxPublishMessages)
         {
-            return new Error(ErrorCode.InvalidArgument, $"a publish takes 1 to {limits.MaxPublishMessages} messages");
+            return new Error(ErrorCode.InvalidArgument, $"a publish must contain 1 to {limits.MaxPublishMessages} messages");
         }
 
         if (!WireAcks.TryParse(request.Acks, out Acks acks))
@@ -70,7 +70,8 @@ internal sealed class UnaryPublish : IDisposable
 
         if (request.Transaction is not null && acks != Acks.All)
         {
-            return new Error(ErrorCode.InvalidArgument, "messages of a transaction are stored on every in-sync replica before they count: leave acks out, or use ALL (3)");
+            return new Error(ErrorCode.InvalidArgument,
+                "transactional messages must be stored on every in-sync replica: omit acks, or use ALL (3)");
         }
 
         Acks = acks;
@@ -230,7 +231,8 @@ internal sealed class UnaryPublish : IDisposable
                 if (!TryAppend(ref message, maxBytes))
                 {
                     TooLarge++;
-                    message.Refusal = new Error(ErrorCode.MessageTooLarge, $"the message does not fit into the {maxBytes} bytes of a batch of topic {topic.Name}");
+                    message.Refusal = new Error(ErrorCode.MessageTooLarge,
+                        $"the message exceeds the batch limit of {maxBytes} bytes of topic {topic.Name}");
                 }
             }
         }

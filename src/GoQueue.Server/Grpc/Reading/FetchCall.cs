@@ -40,7 +40,7 @@ internal sealed class FetchCall(V1.FetchRequest request, PartitionTarget target,
         TopicPartition partition = target.Partition;
         if (request.MaxMessages < 0 || request.MaxBytes < 0 || request.WaitMs < 0)
         {
-            throw Refusal.Of(ErrorCode.InvalidArgument, "max_messages, max_bytes and wait_ms are not negative");
+            throw Refusal.Of(ErrorCode.InvalidArgument, "max_messages, max_bytes and wait_ms must not be negative");
         }
 
         StartPosition start = new(request.HasOffset ? request.Offset : null, request.HasFromTimeMs ? request.FromTimeMs : null, request.Isolation);

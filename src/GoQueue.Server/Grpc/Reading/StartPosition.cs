@@ -14,8 +14,9 @@ internal readonly record struct StartPosition(long? Offset, long? TimeMillis, V1
     /// <summary>What makes no sense about the position; null when nothing does.</summary>
     /// <param name="lastEpoch">Epoch of the record before the offset, if the reader named one.</param>
     public Error? Mistake(LeaderEpoch? lastEpoch) =>
-        lastEpoch is { } epoch && (epoch.Value < 0 || Offset is null or End) ? new Error(ErrorCode.InvalidArgument, "last_epoch is 0 or more and goes with an offset of 0 or more")
-            : !Enum.IsDefined(Isolation) ? new Error(ErrorCode.InvalidArgument, "isolation is COMMITTED (1) or UNCOMMITTED (2)")
+        lastEpoch is { } epoch && (epoch.Value < 0 || Offset is null or End) ? new Error(ErrorCode.InvalidArgument,
+            "last_epoch must be 0 or more and requires an offset of 0 or more")
+            : !Enum.IsDefined(Isolation) ? new Error(ErrorCode.InvalidArgument, "isolation must be COMMITTED (1) or UNCOMMITTED (2)")
             : null;
 
     /// <summary>An offset as it is, whether it is in the log or not; else what the leader says. Codes: those of the broker.</summary>
@@ -43,7 +44,8 @@ internal readonly record struct StartPosition(long? Offset, long? TimeMillis, V1
                 ? end
                 : new Error(
                     ErrorCode.OffsetOutOfRange,
-                    $"offset {special} is outside of [{range.LogStart}, {range.HighWatermark}], what partition {partition.Partition} holds now; -1 is the end");
+                    $"offset {special} is outside [{range.LogStart}, {range.HighWatermark}], the current range of partition "
+                        + $"{partition.Partition}; use -1 for the end");
         }
 
         Result<Offset> found = await partitions.OffsetForTimeAsync(partition, new UnixMillis(TimeMillis ?? 0), cancellationToken);

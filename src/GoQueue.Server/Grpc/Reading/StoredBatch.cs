@@ -8,5 +8,6 @@ internal static class StoredBatch
 {
     public static Error Unreadable(in RecordBatchHeader header, Error why) => new(
         ErrorCode.CorruptLog,
-        $"the batch of offsets {header.BaseOffset} to {header.LastOffset} cannot be decoded ({why.Detail}); go on reading at {header.NextOffset}");
+        $"the batch of offsets {header.BaseOffset} to {header.LastOffset} cannot be decoded ({why.Detail}); resume reading at "
+            + $"{header.NextOffset}");
 }

@@ -39,7 +39,8 @@ internal sealed class SubscribeCall(
         TopicPartition partition = target.Partition;
         if (request.MaxMessages < 0 || request.MaxBytes < 0 || !Enum.IsDefined(request.Format))
         {
-            throw Refusal.Of(ErrorCode.InvalidArgument, "max_messages and max_bytes are not negative, format is MESSAGES (1) or BATCHES (2)");
+            throw Refusal.Of(ErrorCode.InvalidArgument,
+                "max_messages and max_bytes must not be negative, and format must be MESSAGES (1) or BATCHES (2)");
         }
 
         StartPosition start = new(request.HasOffset ? request.Offset : null, request.HasFromTimeMs ? request.FromTimeMs : null, request.Isolation);

@@ -30,7 +30,7 @@ internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, G
     {
         if (request.Messages.Count is 0 || request.Messages.Count > limits.MaxPublishMessages)
         {
-            throw Refusal.Of(ErrorCode.InvalidArgument, $"a publish takes 1 to {limits.MaxPublishMessages} messages");
+            throw Refusal.Of(ErrorCode.InvalidArgument, $"a publish must contain 1 to {limits.MaxPublishMessages} messages");
         }
 
         TopicImage topic = broker.Describe(request.Topic).OrRefuse();
@@ -112,7 +112,7 @@ internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, G
     {
         if (request.MaxMessages is < 0 or > MaxListed)
         {
-            throw Refusal.Of(ErrorCode.InvalidArgument, $"max_messages is 0 to {MaxListed}");
+            throw Refusal.Of(ErrorCode.InvalidArgument, $"max_messages must be 0 to {MaxListed}");
         }
 
         WaitingMessages waiting;
@@ -189,14 +189,15 @@ internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, G
     {
         if (message is { DelayMs: not 0, DeliverAtMs: not 0 })
         {
-            throw Refusal.Of(ErrorCode.InvalidArgument, "a message has deliver_at_ms or delay_ms, not both");
+            throw Refusal.Of(ErrorCode.InvalidArgument, "a message can have deliver_at_ms or delay_ms, but not both");
         }
 
         return message.DelayMs != 0 ? new UnixMillis(now.Value + InRange(message.DelayMs).Value) : InRange(message.DeliverAtMs);
     }
 
     private static UnixMillis InRange(long millis) =>
-        millis >= 0 && millis <= DeliveryTimes.Latest.Value ? new UnixMillis(millis) : throw Refusal.Of(ErrorCode.InvalidArgument, $"{millis} ms is no time between 1970 and 9999");
+        millis >= 0 && millis <= DeliveryTimes.Latest.Value ? new UnixMillis(millis) : throw Refusal.Of(ErrorCode.InvalidArgument,
+            $"{millis} ms is not a time between the years 1970 and 9999");
 
     private static V1.DelayedMessage ToWire(in WaitingMessage waiting)
     {

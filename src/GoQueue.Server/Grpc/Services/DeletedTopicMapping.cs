@@ -35,7 +35,7 @@ internal static class DeletedTopicMapping
     {
         TopicId id = default;
         return request.Id.Length > 0 && !TopicId.TryParse(request.Id, out id)
-            ? new Error(ErrorCode.InvalidArgument, "id: use the 32 hexadecimal digits that the list of deleted topics shows")
+            ? new Error(ErrorCode.InvalidArgument, "id: use the 32 hexadecimal digits from the list of deleted topics")
             : new RestoreTopic(request.Topic, request.Id.Length > 0 ? id : null, request.NewTopic.Length > 0 ? request.NewTopic : null, request.DryRun);
     }
 }

@@ -25,7 +25,8 @@ internal static class MessageConversion
         if (!builder.TryAppend(
             message.TimestampMs == 0 ? now : new UnixMillis(message.TimestampMs), message.Key.Span, !message.HasKey, message.Value.Span, !message.HasValue, headers, topic.Settings.MaxMessageBytes, messageId))
         {
-            throw Refusal.Of(ErrorCode.MessageTooLarge, $"a message does not fit into the {topic.Settings.MaxMessageBytes} bytes that topic {topic.Name} allows");
+            throw Refusal.Of(ErrorCode.MessageTooLarge,
+                $"a message exceeds the limit of {topic.Settings.MaxMessageBytes} bytes of topic {topic.Name}");
         }
 
         return builder.BuildInPlace();

@@ -18,7 +18,8 @@ internal sealed class MetadataPoll(IMetadataView metadata, GrpcLimits limits, Ti
     {
         if (request.WaitMs < 0 || request.KnownVersion < 0 || request.Topics.Count > MaxTopics)
         {
-            return new Error(ErrorCode.InvalidArgument, $"known_version and wait_ms are not negative, and at most {MaxTopics} topics are named");
+            return new Error(ErrorCode.InvalidArgument,
+                $"known_version and wait_ms must not be negative, and at most {MaxTopics} topics can be specified");
         }
 
         MetadataImage image = metadata.Image;

@@ -32,7 +32,7 @@ internal static class PartitionLookup
 
         if (!TopicId.TryParse(topicId, out TopicId known))
         {
-            return new Error(ErrorCode.InvalidArgument, "topic_id is 32 hexadecimal digits, as an answer said it");
+            return new Error(ErrorCode.InvalidArgument, "topic_id must be the 32 hexadecimal digits from an earlier response");
         }
 
         return target.Value.Topic.Id == known || (await topics.DescribeAsync(topic, known, cancellationToken)).TryGet(out _, out Error another)

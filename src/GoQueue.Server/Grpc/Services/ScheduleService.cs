@@ -56,10 +56,12 @@ internal sealed class ScheduleService(BrokerPorts broker, TimeProvider time) : V
     });
 
     private static int RunsOf(int asked, int least) =>
-        asked >= least && asked <= ScheduleEndpoints.MaxRuns ? asked : throw Refusal.Of(ErrorCode.InvalidArgument, $"max_runs is {least} to {ScheduleEndpoints.MaxRuns}");
+        asked >= least && asked <= ScheduleEndpoints.MaxRuns ? asked : throw Refusal.Of(ErrorCode.InvalidArgument,
+            $"max_runs must be {least} to {ScheduleEndpoints.MaxRuns}");
 
     private static ScheduleRule RuleOf(V1.ScheduleRule? rule) => rule is null ? new ScheduleRule()
-        : rule.StartAtMs < 0 || rule.StartAtMs > DeliveryTimes.Latest.Value ? throw Refusal.Of(ErrorCode.InvalidArgument, $"{rule.StartAtMs} ms is no time between 1970 and 9999")
+        : rule.StartAtMs < 0 || rule.StartAtMs > DeliveryTimes.Latest.Value ? throw Refusal.Of(ErrorCode.InvalidArgument,
+            $"{rule.StartAtMs} ms is not a time between the years 1970 and 9999")
         : new ScheduleRule { EveryMillis = rule.EveryMs, Cron = rule.Cron, TimeZone = rule.TimeZone, StartAt = rule.StartAtMs == 0 ? UnixMillis.None : new UnixMillis(rule.StartAtMs) };
 
     private static V1.Schedule ToWire(TopicImage topic, ScheduleDescription schedule)

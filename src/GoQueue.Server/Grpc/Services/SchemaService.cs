@@ -38,7 +38,7 @@ internal sealed class SchemaService(BrokerPorts broker, ActPlans plans, AccessGa
         HttpContext http = context.GetHttpContext();
         if (request.Id == 0 && !access.Shows(http, ResourceKind.Schema, request.Subject))
         {
-            throw Refusal.Of(ErrorCode.UnknownSubject, $"there is no subject '{request.Subject}'");
+            throw Refusal.Of(ErrorCode.UnknownSubject, $"subject '{request.Subject}' does not exist");
         }
 
         V1.Schema schema = request.Id != 0
@@ -88,7 +88,7 @@ internal sealed class SchemaService(BrokerPorts broker, ActPlans plans, AccessGa
 
         CompatibilityLevel? level = request.Compatibility == V1.SchemaCompatibility.Unspecified ? null
             : Enum.IsDefined(request.Compatibility) ? (CompatibilityLevel)request.Compatibility
-            : throw Refusal.Of(ErrorCode.InvalidArgument, $"there is no compatibility {(int)request.Compatibility}");
+            : throw Refusal.Of(ErrorCode.InvalidArgument, $"unknown compatibility level {(int)request.Compatibility}");
         Result<V1.Plan?> ran = await plans.RunAsync(request, acts => ActPlans.RefusalOf(acts.Schemas.SetCompatibilityAsync(request.Subject.Length == 0 ? null : request.Subject, level, context.CancellationToken)), context.CancellationToken);
         return new V1.SchemasSetCompatibilityResponse { Plan = ran.OrRefuse() };
     }
@@ -98,7 +98,7 @@ internal sealed class SchemaService(BrokerPorts broker, ActPlans plans, AccessGa
     {
         SchemaMode? mode = request.Mode == V1.SchemaMode.Unspecified ? null
             : Enum.IsDefined(request.Mode) ? (SchemaMode)request.Mode
-            : throw Refusal.Of(ErrorCode.InvalidArgument, $"there is no mode {(int)request.Mode}");
+            : throw Refusal.Of(ErrorCode.InvalidArgument, $"unknown mode {(int)request.Mode}");
         Result<V1.Plan?> ran = request.Subject.Length == 0
             ? new Error(ErrorCode.InvalidArgument, "the mode of the whole registry is set at /schemas/mode")
             : await plans.RunAsync(request, acts => ActPlans.RefusalOf(acts.Schemas.SetModeAsync(request.Subject, mode, isForced: false, context.CancellationToken)), context.CancellationToken);
@@ -109,7 +109,7 @@ internal sealed class SchemaService(BrokerPorts broker, ActPlans plans, AccessGa
     {
         SchemaType type = language == V1.SchemaLanguage.Unspecified ? SchemaType.Avro
             : Enum.IsDefined(language) ? (SchemaType)language
-            : throw Refusal.Of(ErrorCode.InvalidArgument, $"there is no language {(int)language}");
+            : throw Refusal.Of(ErrorCode.InvalidArgument, $"unknown schema language {(int)language}");
         return new SchemaDraft(type, text, [.. references.Select(static one => new SchemaReference(one.Name, one.Subject, one.Version))]);
     }
 
@@ -117,7 +117,7 @@ internal sealed class SchemaService(BrokerPorts broker, ActPlans plans, AccessGa
     {
         if (!registry.TryGetSubject(name, out SubjectImage? subject) || !subject.IsLive)
         {
-            throw Refusal.Of(ErrorCode.UnknownSubject, $"there is no subject '{name}'");
+            throw Refusal.Of(ErrorCode.UnknownSubject, $"subject '{name}' does not exist");
         }
 
         SubjectVersion found = subject.Live.LastOrDefault(known => version == 0 || known.Version == version);

@@ -12,7 +12,7 @@ internal static class TopicStatsCall
 {
     public static async Task<V1.ListTopicStatsResponse> AnswerAsync(TopicSurvey survey, HttpContext http, V1.ListTopicStatsRequest request)
     {
-        TopicOrder order = Enum.IsDefined((TopicOrder)request.Order) ? (TopicOrder)request.Order : throw Refusal.Of(ErrorCode.InvalidArgument, $"order {(int)request.Order} is not known here");
+        TopicOrder order = Enum.IsDefined((TopicOrder)request.Order) ? (TopicOrder)request.Order : throw Refusal.Of(ErrorCode.InvalidArgument, $"unknown sort order {(int)request.Order}");
         NamePage page = NamePage.Of(request.Search, request.HasPageSize ? request.PageSize : TopicSurvey.UsualPage, request.PageToken).OrRefuse() with { Prefix = request.Prefix };
         TopicStatsAnswer found = (await survey.ListAsync(http, page, order, only: null)).OrRefuse();
         return new V1.ListTopicStatsResponse { Topics = { found.Topics.Select(ToWire) }, NextPageToken = found.NextPageToken ?? string.Empty, Total = found.Total, Unmeasured = found.Unmeasured };

@@ -23,7 +23,9 @@ internal static class UnsetSettings
         {
             if (V1.TopicSettings.Descriptor.Fields.InFieldNumberOrder().FirstOrDefault(field => Plain(field.Name) == Plain(name)) is not { } known)
             {
-                return new Error(ErrorCode.InvalidConfiguration, $"a topic has no setting '{name}' to unset; there are {string.Join(", ", V1.TopicSettings.Descriptor.Fields.InFieldNumberOrder().Select(static field => field.JsonName))}");
+                return new Error(ErrorCode.InvalidConfiguration,
+                    $"a topic has no setting '{name}' to unset; the settings are "
+                    + $"{string.Join(", ", V1.TopicSettings.Descriptor.Fields.InFieldNumberOrder().Select(static field => field.JsonName))}");
             }
 
             known.Accessor.SetValue(unset, known.Accessor.GetValue(all));

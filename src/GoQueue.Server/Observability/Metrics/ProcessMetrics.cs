@@ -15,8 +15,8 @@ internal static class ProcessMetrics
         Counted("process_cpu_seconds_total", "User and system time of the process.", static process => process.TotalProcessorTime.TotalSeconds);
         Gauged("process_resident_memory_bytes", "Physical memory of the process.", static process => process.WorkingSet64);
         Gauged("process_virtual_memory_bytes", "Virtual memory of the process.", static process => process.VirtualMemorySize64);
-        Gauged("process_start_time_seconds", "When the process started, seconds since 1970.", static process => (process.StartTime.ToUniversalTime() - DateTime.UnixEpoch).TotalSeconds);
-        Gauged("process_threads", "Threads of the operating system.", static process => process.Threads.Count);
+        Gauged("process_start_time_seconds", "Start time of the process, in Unix seconds.", static process => (process.StartTime.ToUniversalTime() - DateTime.UnixEpoch).TotalSeconds);
+        Gauged("process_threads", "Operating system threads of the process.", static process => process.Threads.Count);
         if (Directory.Exists("/proc/self/fd"))
         {
             Gauged("process_open_fds", "Open file descriptors.", static _ => Directory.EnumerateFileSystemEntries("/proc/self/fd").Count());
@@ -34,9 +34,9 @@ internal static class ProcessMetrics
         Gauged("dotnet_gc_heap_bytes", "Managed heap after the last collection.", static _ => GC.GetGCMemoryInfo().HeapSizeBytes);
         Gauged("dotnet_gc_committed_bytes", "Memory committed by the collector at the last collection.", static _ => GC.GetGCMemoryInfo().TotalCommittedBytes);
         Counted("dotnet_gc_allocated_bytes_total", "Managed memory allocated since the start.", static _ => GC.GetTotalAllocatedBytes());
-        Gauged("dotnet_threadpool_threads", "Threads of the pool.", static _ => ThreadPool.ThreadCount);
-        Gauged("dotnet_threadpool_pending_items", "Work waiting for a thread of the pool.", static _ => ThreadPool.PendingWorkItemCount);
-        Counted("dotnet_threadpool_completed_items_total", "Work that the pool has done.", static _ => ThreadPool.CompletedWorkItemCount);
+        Gauged("dotnet_threadpool_threads", "Thread pool threads.", static _ => ThreadPool.ThreadCount);
+        Gauged("dotnet_threadpool_pending_items", "Work items queued in the thread pool.", static _ => ThreadPool.PendingWorkItemCount);
+        Counted("dotnet_threadpool_completed_items_total", "Work items completed by the thread pool.", static _ => ThreadPool.CompletedWorkItemCount);
         Counted("dotnet_lock_contentions_total", "Times a thread had to wait for a lock.", static _ => Monitor.LockContentionCount);
         collector.BeforeEach(() =>
         {

@@ -46,19 +46,19 @@ internal sealed class RatesEndpoint(RateHistory history, ServerOptions options)
 /// <summary>Answer of GET /v1/admin/rates.</summary>
 internal sealed record RatesAnswer
 {
-    [Description("The node that answers. Each counts what it did itself: what is published goes through the leader of its partition.")]
+    [Description("The responding node. Each node counts only its own work; a publish is counted by the leader of its partition.")]
     public required string Node { get; init; }
 
-    [Description("What the node may still write, on the disk of its data directory.")]
+    [Description("Free space on the disk that holds the node's data directory.")]
     public required long DiskFreeBytes { get; init; }
 
     public required long DiskBytes { get; init; }
 
-    [Description("When the newest step ended; milliseconds since 1970.")]
+    [Description("End of the latest interval, in milliseconds since 1970.")]
     public required long EndMs { get; init; }
 
     public required long StepMs { get; init; }
 
-    [Description("What happened in each step, the oldest first: messagesIn, messagesDelivered (to groups), bytesIn, bytesOut, refusals, deadLetters.")]
+    [Description("Counts per interval, oldest first: messagesIn, messagesDelivered (to groups), bytesIn, bytesOut, refusals, deadLetters.")]
     public required IReadOnlyDictionary<string, IReadOnlyList<double>> Series { get; init; }
 }

@@ -44,7 +44,7 @@ internal sealed class AccessEndpoints(RestContext rest, AccessAdmin admin)
 
     public Task RemoveRuleAsync(HttpContext context) => long.TryParse((string)context.Request.RouteValues["rule"]!, NumberStyles.None, CultureInfo.InvariantCulture, out long id)
         ? RemoveAsync(context, force => new V1.RemoveRuleRequest { Id = id, Force = force }, admin.RemoveRuleAsync)
-        : Problem.WriteAsync(context, ErrorCode.InvalidArgument, "the rule in the path is not a whole number of 1 or more");
+        : Problem.WriteAsync(context, ErrorCode.InvalidArgument, "the ACL id in the path must be an integer of 1 or more");
 
     public async Task TestAsync(HttpContext context)
     {

@@ -5,7 +5,7 @@ namespace GoQueue.Server.Rest.Access;
 /// <summary>Answer of GET /v1/admin/audit.</summary>
 internal sealed record AuditAnswer
 {
-    [Description("False: this node writes no audit log (audit.file).")]
+    [Description("False if this node writes no audit log (audit.file).")]
     public required bool Recorded { get; init; }
 
     public required IReadOnlyList<AuditEntryAnswer> Entries { get; init; }
@@ -17,7 +17,7 @@ internal sealed record AuditEntryAnswer
     [Description("RFC 3339.")]
     public required string Time { get; init; }
 
-    [Description("Empty while nobody is asked who they are.")]
+    [Description("Empty if authentication is disabled.")]
     public required string User { get; init; }
 
     public required string Credential { get; init; }
@@ -33,12 +33,12 @@ internal sealed record AuditEntryAnswer
     [Description("The body of the request, or its first 1000 characters.")]
     public string? Request { get; init; }
 
-    [Description("What became of what, the first hundred: of acts that were done as a plan had shown them, and of resets of offsets.")]
+    [Description("The first 100 changes, for operations executed from a plan and for offset resets.")]
     public IReadOnlyList<AuditedChange>? Changes { get; init; }
 
     public required string Result { get; init; }
 
-    [Description("How many alike; absent for one.")]
+    [Description("Number of identical events; absent for a single event.")]
     public long? Count { get; init; }
 }
 
@@ -47,9 +47,9 @@ internal sealed record AuditedChange
 {
     public required string What { get; init; }
 
-    [Description("Before; null when it was not there.")]
+    [Description("Value before the change; null if the resource did not exist.")]
     public string? From { get; init; }
 
-    [Description("After; null when it is gone.")]
+    [Description("Value after the change; null if the resource was removed.")]
     public string? To { get; init; }
 }

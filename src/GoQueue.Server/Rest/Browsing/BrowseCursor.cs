@@ -29,7 +29,8 @@ internal static class BrowseCursor
     /// <summary>A position for each partition, none for one that was not read yet. Codes: InvalidArgument when it is of another question.</summary>
     public static Result<Offset[]> Read(string text, TopicId topic, bool isNewestFirst, int partitions)
     {
-        Error other = new(ErrorCode.InvalidArgument, "the cursor is not of this topic as it is now, or of another order or partition: begin without one");
+        Error other = new(ErrorCode.InvalidArgument,
+            "the cursor does not match the current topic, order or partition: start again without a cursor");
         if (!Base64Url.IsValid(text, out int size) || size < HeadSize)
         {
             return other;

@@ -61,30 +61,30 @@ internal sealed class BrowseEndpoint(RestContext rest, TopicBrowser browser)
 /// <summary>Answer of GET /v1/topics/{topic}/messages.</summary>
 internal sealed record BrowseAnswer
 {
-    [Description("In order of time, as far as the time of the search allowed.")]
+    [Description("The messages found within the time budget, in timestamp order.")]
     public required IReadOnlyList<BrowsedMessageAnswer> Messages { get; init; }
 
-    [Description("Offsets that this request has looked at.")]
+    [Description("Number of offsets that this request scanned.")]
     public required long Searched { get; init; }
 
-    [Description("Offsets that are left to look at.")]
+    [Description("Number of offsets that remain to be scanned.")]
     public required long Left { get; init; }
 
-    [Description("Send it back with the same question to go on; null when everything was looked at.")]
+    [Description("Send it with the same query to continue; null when the scan is complete.")]
     [JsonIgnore(Condition = JsonIgnoreCondition.Never)]
     public required string? Cursor { get; init; }
 
-    [Description("Partitions that could not be read now. Going on tries them again.")]
+    [Description("Partitions that could not be read. Continuing with the cursor retries them.")]
     public required IReadOnlyList<UnreadPartitionAnswer> Unread { get; init; }
 }
 
 /// <summary>A message with the beginning of its value.</summary>
 internal sealed record BrowsedMessageAnswer : MessageAnswer
 {
-    [Description("Bytes of the whole value.")]
+    [Description("Size of the complete value in bytes.")]
     public required int ValueSize { get; init; }
 
-    [Description("There is more of the value than is shown.")]
+    [Description("True if the value is truncated.")]
     public required bool Truncated { get; init; }
 }
 

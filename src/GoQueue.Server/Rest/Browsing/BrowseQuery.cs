@@ -51,7 +51,7 @@ internal sealed record BrowseQuery
         string? offset = query.Text("offset");
         if (offset is not null && (!long.TryParse(offset, NumberStyles.None, CultureInfo.InvariantCulture, out _) || !query.Has("partition") || query.Has("fromTime")))
         {
-            query.Refuse("offset", "a whole number of 0 or more, with a partition and without fromTime");
+            query.Refuse("offset", "an integer of 0 or more, with a partition and without fromTime");
         }
 
         string? isolation = query.Text("isolation");
@@ -84,9 +84,9 @@ internal sealed record BrowseQuery
         string? wrong = request.Limit is < 0 or > MaxLimit ? $"limit is {request.Limit}: use 1 to {MaxLimit}, or 0 for {UsualLimit}"
             : valueLimit is < 0 or > MaxValueLimit ? $"value_limit is {valueLimit}: use 0 to {MaxValueLimit}"
             : request.BudgetMs is < 0 or > MaxBudget ? $"budget_ms is {request.BudgetMs}: use 1 to {MaxBudget}, or 0 for {UsualBudget}"
-            : request.HasOffset && (request.Offset < 0 || !request.HasPartition || request.HasFromTimeMs) ? "offset is a number of 0 or more, with a partition and without from_time_ms"
-            : request.HasPartition && request.Partition < 0 ? $"there is no partition {request.Partition}"
-            : request.HasFromTimeMs && request.FromTimeMs < 0 ? "from_time_ms counts from 1970"
+            : request.HasOffset && (request.Offset < 0 || !request.HasPartition || request.HasFromTimeMs) ? "offset must be 0 or more, requires a partition, and cannot be combined with from_time_ms"
+            : request.HasPartition && request.Partition < 0 ? $"partition {request.Partition} does not exist"
+            : request.HasFromTimeMs && request.FromTimeMs < 0 ? "from_time_ms must be milliseconds since 1970"
             : null;
         if (wrong is not null)
         {

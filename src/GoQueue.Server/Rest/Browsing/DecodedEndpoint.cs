@@ -30,7 +30,7 @@ internal sealed class DecodedEndpoint(RestContext rest, BrokerPorts broker)
 
         if (!long.TryParse((string?)context.Request.RouteValues["offset"], NumberStyles.None, CultureInfo.InvariantCulture, out long offset))
         {
-            await Problem.WriteAsync(context, ErrorCode.InvalidArgument, "the offset in the path is not a whole number of 0 or more");
+            await Problem.WriteAsync(context, ErrorCode.InvalidArgument, "the offset in the path must be an integer of 0 or more");
             return;
         }
 
@@ -51,7 +51,8 @@ internal sealed class DecodedEndpoint(RestContext rest, BrokerPorts broker)
 
         if (!StoredRecord.TryLook(read, new Offset(offset), static (record, _) => Coded.Of(record), out Coded coded) || coded.Payload is null)
         {
-            await Problem.WriteAsync(context, new Error(ErrorCode.UnknownSchema, "no message at this offset names a schema"), StatusCodes.Status404NotFound);
+            await Problem.WriteAsync(context, new Error(ErrorCode.UnknownSchema,
+                "there is no message with a schema id at this offset"), StatusCodes.Status404NotFound);
             return;
         }
 
@@ -103,9 +104,9 @@ internal sealed record DecodedAnswer
     [Description("AVRO, JSON or PROTOBUF.")]
     public required string SchemaType { get; init; }
 
-    [Description("The value as a text of JSON, so that no number is rounded on its way.")]
+    [Description("The value as a string of JSON, so that numbers are not rounded in transit.")]
     public required string Json { get; init; }
 
-    [Description("These are only the first letters, as valueLimit says.")]
+    [Description("True if the JSON is truncated to valueLimit characters.")]
     public required bool Truncated { get; init; }
 }

@@ -20,7 +20,7 @@ internal sealed class RawValueEndpoint(RestContext rest)
 
         if (!long.TryParse((string?)context.Request.RouteValues["offset"], NumberStyles.None, CultureInfo.InvariantCulture, out long number))
         {
-            await Problem.WriteAsync(context, ErrorCode.InvalidArgument, "the offset in the path is not a whole number of 0 or more");
+            await Problem.WriteAsync(context, ErrorCode.InvalidArgument, "the offset in the path must be an integer of 0 or more");
             return;
         }
 
@@ -35,7 +35,8 @@ internal sealed class RawValueEndpoint(RestContext rest)
         bool isCompacted = target.Topic.Settings.CleanupPolicy == CleanupPolicy.Compact;
         if (!StoredRecord.TryLook(read, offset, (record, _) => RecordTtl.TryShow(record, rest.Now, isCompacted, out Record shown) ? shown.Value.ToArray() : null, out byte[]? value) || value is null)
         {
-            await Problem.WriteAsync(context, new Error(ErrorCode.OffsetOutOfRange, $"no message is read at offset {offset}: it was removed, has expired, or never was one"), StatusCodes.Status404NotFound);
+            await Problem.WriteAsync(context, new Error(ErrorCode.OffsetOutOfRange,
+                $"there is no readable message at offset {offset}: it was removed, has expired, or never existed"), StatusCodes.Status404NotFound);
             return;
         }
 

@@ -31,7 +31,7 @@ internal sealed class StateEndpoint(RestContext rest, BrokerPorts broker)
 
         if (!long.TryParse((string?)context.Request.RouteValues["offset"], NumberStyles.None, CultureInfo.InvariantCulture, out long number) || number >= long.MaxValue / 4)
         {
-            await Problem.WriteAsync(context, ErrorCode.InvalidArgument, "the offset in the path is not a whole number of 0 or more");
+            await Problem.WriteAsync(context, ErrorCode.InvalidArgument, "the offset in the path must be an integer of 0 or more");
             return;
         }
 
@@ -119,7 +119,10 @@ internal sealed class StateEndpoint(RestContext rest, BrokerPorts broker)
 /// <summary>Answer of GET .../messages/{offset}/state.</summary>
 internal sealed record MessageStateAnswer
 {
-    [Description("readable; scheduled (waits until deliverAt); expired (at expiredAt); removed (by retention or compaction); beyond (nothing is readable there yet); undecided (behind an open transaction); aborted (its transaction was); missing (a record of the broker's own, or removed by compaction).")]
+    [Description(
+        "readable; scheduled (pending until deliverAt); expired (at expiredAt); removed (by retention or compaction); beyond (the "
+        + "offset is not readable yet); undecided (after the start of an open transaction); aborted (part of an aborted transaction); "
+        + "missing (an internal record, or removed by compaction).")]
     public required string State { get; init; }
 
     public required long LogStartOffset { get; init; }
@@ -130,7 +133,7 @@ internal sealed record MessageStateAnswer
 
     public long? ExpiredAt { get; init; }
 
-    [Description("Groups that have read in this partition.")]
+    [Description("Groups that have consumed from this partition.")]
     public required IReadOnlyList<MessageInGroup> Groups { get; init; }
 }
 
@@ -139,28 +142,31 @@ internal sealed record MessageInGroup
 {
     public required string Group { get; init; }
 
-    [Description("waiting, in-work (leased to consumer), retrying (after a failure, from retryAt on), done (acknowledged, given up, or skipped by a reset), or unknown.")]
+    [Description(
+        "waiting, in-work (leased to consumer), retrying (failed; redelivered from retryAt), done (acknowledged, dead-lettered, or "
+        + "skipped by a reset), or unknown.")]
     public required string State { get; init; }
 
-    [Description("The group is paused: it gets no messages.")]
+    [Description("True if the group is paused and receives no messages.")]
     public bool Paused { get; init; }
 
     public string? Consumer { get; init; }
 
-    [Description("Deliveries so far; of one that comes again, failures.")]
+    [Description("Number of deliveries so far; for a message awaiting redelivery, the number of failures.")]
     public int? Attempt { get; init; }
 
-    [Description("Absent for as long as the consumer has the partition.")]
+    [Description("Absent if the lease lasts as long as the consumer owns the partition.")]
     public long? LeaseMsLeft { get; init; }
 
     public long? RetryAt { get; init; }
 
-    [Description("Done: a reset moved the group past it then, as far as nodes still have a record of that. Milliseconds since 1970.")]
+    [Description(
+        "For state done: when an offset reset skipped the message, if a node still has a record of the reset. Milliseconds since 1970.")]
     public long? SkippedAt { get; init; }
 
-    [Description("Who asked for that reset: a user, or an address while nobody is asked who they are.")]
+    [Description("The user who requested that reset, or the client address if authentication is disabled.")]
     public string? SkippedBy { get; init; }
 
-    [Description("Why it is unknown.")]
+    [Description("The reason why the state is unknown.")]
     public string? Detail { get; init; }
 }

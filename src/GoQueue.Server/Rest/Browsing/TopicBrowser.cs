@@ -48,7 +48,9 @@ internal sealed class TopicBrowser(IPartitionRoutes partitions, TimeProvider tim
     {
         { } index when index >= topic.Partitions.Count => RestContext.UnknownPartition(topic, index),
         { } index => new[] { topic.Partitions[index] },
-        null when topic.Partitions.Count > MostPartitions => new Error(ErrorCode.InvalidArgument, $"topic {topic.Name} has {topic.Partitions.Count} partitions, and {MostPartitions} are read together at most: name one"),
+        null when topic.Partitions.Count > MostPartitions => new Error(ErrorCode.InvalidArgument,
+            $"topic {topic.Name} has {topic.Partitions.Count} partitions, and at most {MostPartitions} can be browsed together: "
+            + "specify a partition"),
         null => topic.Partitions.ToArray(),
     };
 
@@ -69,7 +71,7 @@ internal sealed class TopicBrowser(IPartitionRoutes partitions, TimeProvider tim
     private async ValueTask<PartitionWalk> BeginAsync(TopicPartition partition, bool isOffline, Offset? position, BrowseQuery query, CancellationToken end)
     {
         Offset? begun = position is { IsNone: false } ? position : null;
-        Error failure = new(ErrorCode.NotLeader, "no node leads this partition now");
+        Error failure = new(ErrorCode.NotLeader, "this partition currently has no leader");
         try
         {
             if (!isOffline && (await partitions.OffsetsAsync(partition, end)).TryGet(out PartitionOffsets range, out failure))
@@ -87,7 +89,7 @@ internal sealed class TopicBrowser(IPartitionRoutes partitions, TimeProvider tim
         }
         catch (OperationCanceledException)
         {
-            failure = new Error(ErrorCode.Timeout, "its leader did not answer in time");
+            failure = new Error(ErrorCode.Timeout, "the partition leader did not respond in time");
         }
 
         Offset kept = begun ?? Offset.None; // the next page begins there as if it were the first
@@ -127,7 +129,7 @@ internal sealed class TopicBrowser(IPartitionRoutes partitions, TimeProvider tim
         }
         catch (OperationCanceledException)
         {
-            walk.Failure = new Error(ErrorCode.Timeout, "its leader did not answer in time");
+            walk.Failure = new Error(ErrorCode.Timeout, "the partition leader did not respond in time");
         }
     }
 }

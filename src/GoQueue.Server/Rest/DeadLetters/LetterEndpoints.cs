@@ -49,7 +49,8 @@ internal sealed class LetterEndpoints(RestContext rest, BrokerPorts broker)
 
         if (!DeadLetterTopic.IsOne(topic.Name))
         {
-            await Problem.WriteAsync(context, ErrorCode.InvalidArgument, $"{topic.Name} is no topic of dead letters; those of it are in {DeadLetterTopic.Of(topic.Name)}, when there are any");
+            await Problem.WriteAsync(context, ErrorCode.InvalidArgument,
+                $"{topic.Name} is not a dead-letter topic; its dead-lettered messages, if any, are in {DeadLetterTopic.Of(topic.Name)}");
             return;
         }
 

@@ -13,10 +13,10 @@ internal sealed record LetterTopic
 {
     public required string Topic { get; init; }
 
-    [Description("Letters that were not sent again.")]
+    [Description("Dead-lettered messages that have not been redriven.")]
     public required long Letters { get; init; }
 
-    [Description("When the oldest of them came; milliseconds since 1970. Absent without any.")]
+    [Description("When the oldest of these messages was dead-lettered, in milliseconds since 1970. Absent if there are none.")]
     public long? OldestMs { get; init; }
 }
 
@@ -25,25 +25,25 @@ internal sealed record LetterReasonsAnswer
 {
     public required string Topic { get; init; }
 
-    [Description("The most frequent first. At most 200 are told apart; the others are together under empty texts.")]
+    [Description("Most frequent first. At most 200 are listed separately; the rest are aggregated in an entry with empty strings.")]
     public required IReadOnlyList<LetterReason> Reasons { get; init; }
 
-    [Description("The end of each partition as it was read: sent along with a redrive, letters that came later stay.")]
+    [Description("The end offset of each partition at the time of the scan. Pass it to a redrive to exclude messages that arrived later.")]
     public required IReadOnlyList<long> Ends { get; init; }
 
-    [Description("Offsets that were not looked at, because the time was over.")]
+    [Description("Number of offsets that were not scanned because the time budget ran out.")]
     public required long Left { get; init; }
 }
 
 /// <summary>Letters that were given up for the same reason by the same group.</summary>
 internal sealed record LetterReason
 {
-    [Description("At most 500 characters of it.")]
+    [Description("Truncated to 500 characters.")]
     public required string Reason { get; init; }
 
     public required string Group { get; init; }
 
-    [Description("The topic that they came from.")]
+    [Description("The source topic of the messages.")]
     public string? Source { get; init; }
 
     public long Letters { get; init; }

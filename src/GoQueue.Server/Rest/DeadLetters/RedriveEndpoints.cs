@@ -31,7 +31,7 @@ internal sealed class RedriveEndpoints(RestContext rest, RedriveAdmin admin)
     {
         Result<T> answer = long.TryParse((string)context.Request.RouteValues["redrive"]!, NumberStyles.None, CultureInfo.InvariantCulture, out long id)
             ? await ask(context, id, context.RequestAborted)
-            : new Error(ErrorCode.InvalidArgument, "the id of a redrive is a whole number of 1 or more");
+            : new Error(ErrorCode.InvalidArgument, "a redrive id must be an integer of 1 or more");
         await JsonReply.AnswerAsync(context, answer, toMessage, status);
     }
 }

@@ -48,7 +48,7 @@ internal sealed class DelayStatsEndpoint(RestContext rest, BrokerPorts broker)
 /// <summary>Answer of GET /v1/delay/stats.</summary>
 internal sealed record DelayStatsAnswer
 {
-    [Description("Those that have or had delayed messages.")]
+    [Description("Topics that have or had delayed messages.")]
     public required IReadOnlyList<TopicDelays> Topics { get; init; }
 }
 
@@ -57,13 +57,13 @@ internal sealed record TopicDelays
 {
     public required string Topic { get; init; }
 
-    [Description("Messages that wait.")]
+    [Description("Pending messages.")]
     public required long Pending { get; init; }
 
-    [Description("Messages delivered, ever.")]
+    [Description("Total messages delivered.")]
     public required long Delivered { get; init; }
 
-    [Description("How late they were, since the leaders of the partitions began.")]
+    [Description("Delivery lateness, measured since the current partition leaders took over.")]
     public required DelayLateness Lateness { get; init; }
 
     public static TopicDelays Of(string topic, DelayFigures figures) => new()
@@ -78,7 +78,7 @@ internal sealed record TopicDelays
 /// <summary>From when messages were due until they were written to be read.</summary>
 internal sealed record DelayLateness
 {
-    [Description("Half of them were not later. An eighth too much at most, like p99Ms.")]
+    [Description("Median lateness. Like p99Ms, it is overestimated by at most one eighth.")]
     public required long P50Ms { get; init; }
 
     public required long P99Ms { get; init; }

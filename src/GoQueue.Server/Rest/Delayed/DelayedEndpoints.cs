@@ -138,7 +138,7 @@ internal sealed class DelayedEndpoints(RestContext rest, BrokerPorts broker)
 
         return long.TryParse((string)context.Request.RouteValues["offset"]!, NumberStyles.None, CultureInfo.InvariantCulture, out long offset) && offset < long.MaxValue / 4
             ? (found.Partition, new Offset(offset))
-            : new Error(ErrorCode.InvalidArgument, "the offset in the path is not a whole number of 0 or more");
+            : new Error(ErrorCode.InvalidArgument, "the offset in the path must be an integer of 0 or more");
     }
 
     /// <summary>As it will be read, but for its offset and timestamp, which it gets then.</summary>

@@ -7,7 +7,7 @@ namespace GoQueue.Server.Rest.Delayed;
 /// <summary>Body of PATCH /v1/topics/{topic}/delayed/{partition}/{offset}.</summary>
 internal sealed record MoveDelayedBody
 {
-    [Description("Milliseconds since 1970 or RFC 3339; a time that has passed delivers the message at once.")]
+    [Description("Milliseconds since 1970 or RFC 3339. A time in the past delivers the message immediately.")]
     [JsonRequired]
     [JsonConverter(typeof(TextOrNumber))]
     public required string DeliverAt { get; init; }

@@ -20,16 +20,19 @@ internal static class ApiDescription
             {
                 Title = "GoQueue.Raft",
                 Version = "v1",
-                Description = "Topics, publishing, reading, consumer groups and the cluster, from any node. Every failure is application/problem+json with a stable code and whether to retry.",
+                Description =
+                    "Topics, publishing, reading, consumer groups and cluster administration, available on every node. Errors are "
+                    + "application/problem+json with a stable code and a retriable flag.",
             };
             document.AddComponent("key", new OpenApiSecurityScheme
             {
                 Type = SecuritySchemeType.Http,
                 Scheme = "bearer",
-                Description = "An API key, or a token of the issuer that the cluster trusts. Not needed while auth.enabled is off.",
+                Description = "An API key, or a token from the issuer that the cluster trusts. Not required if auth.enabled is false.",
             });
             document.Security = [new OpenApiSecurityRequirement { [new OpenApiSecuritySchemeReference("key", document)] = [] }, []];
-            document.Servers = [new OpenApiServer { Url = "..", Description = "Where this description came from, also below a path of a proxy." }, .. document.Servers ?? []];
+            document.Servers = [new OpenApiServer { Url = "..", Description =
+                "The server that returned this document, including any proxy path prefix." }, .. document.Servers ?? []];
             return Task.CompletedTask;
         });
         options.AddOperationTransformer(DescribeAsync);
@@ -79,12 +82,12 @@ internal static class ApiDescription
         foreach ((string name, string type, string description, string example) in new[]
         {
             ("topic", "string", "Name of the topic.", "orders"),
-            ("partition", "integer", "Number of the partition, from 0.", "0"),
+            ("partition", "integer", "Partition number, starting at 0.", "0"),
             ("offset", "integer", "Offset of the message.", "41"),
             ("node", "string", "Id of the node.", "n1"),
             ("group", "string", "Name of the consumer group.", "billing"),
             ("key", "string", "Id of the API key.", "Ab3dEf9hIj2L"),
-            ("rule", "integer", "Id of the rule.", "7"),
+            ("rule", "integer", "Id of the ACL.", "7"),
         })
         {
             if (path.Contains($"{{{name}}}", StringComparison.Ordinal))

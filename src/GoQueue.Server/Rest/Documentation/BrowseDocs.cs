@@ -10,8 +10,9 @@ internal static class BrowseDocs
     private const string Reading = "Reading";
 
     public static readonly EndpointDoc Browse = new(
-        "Look into a topic",
-        "Messages of all partitions in order of time, with the beginnings of their values. Takes no messages from anybody. A search ends after its budget and says how much it has seen; its cursor goes on.",
+        "Browse a topic",
+        "Returns messages from all partitions in timestamp order, with truncated values. Browsing does not affect consumers. A "
+            + "search stops when its time budget runs out and reports how much it scanned; use the cursor to continue.",
         Reading,
         [
             new(200, typeof(BrowseAnswer), """
@@ -24,35 +25,38 @@ internal static class BrowseDocs
         Parameters =
         [
             new("order", "string", "newest (the default) or oldest first.", "newest"),
-            new("partition", "integer", "Only this one. Needed for topics with more than 256.", "2"),
-            new("offset", "string", "With partition: begin with this offset.", "41"),
-            new("fromTime", "string", "Begin at this time; milliseconds since 1970 or RFC 3339.", "2026-01-01T00:00:00Z"),
+            new("partition", "integer", "Browse only this partition. Required for topics with more than 256 partitions.", "2"),
+            new("offset", "string", "Start at this offset. Requires partition.", "41"),
+            new("fromTime", "string", "Start at this time: milliseconds since 1970 or RFC 3339.", "2026-01-01T00:00:00Z"),
             new("key", "string", "Only messages with exactly this key.", "customer-17"),
             new("header", "string", "Only messages with a header of this name, or with this value: name=value.", "trace=4711"),
-            new("text", "string", "Only messages with this text in their value, upper and lower case as written.", "lamp"),
-            new("limit", "integer", $"Messages at most, 1 to {BrowseQuery.MaxLimit}; fewer when their values are long. Default {BrowseQuery.UsualLimit}.", "50"),
-            new("valueLimit", "integer", $"Bytes of each value, up to {BrowseQuery.MaxValueLimit}. Default {BrowseQuery.UsualValueLimit}.", "1024"),
-            new("budgetMs", "integer", $"How long to search, up to {BrowseQuery.MaxBudget}. Default {BrowseQuery.UsualBudget}.", "2000"),
-            new("cursor", "string", "The cursor of the answer before, with the same order and partition.", "AQ"),
+            new("text", "string", "Only messages whose value contains this text (case-sensitive).", "lamp"),
+            new("limit", "integer", $"Maximum messages, 1 to {BrowseQuery.MaxLimit}. Fewer are returned if the values are long. Default {BrowseQuery.UsualLimit}.", "50"),
+            new("valueLimit", "integer", $"Maximum bytes of each value, up to {BrowseQuery.MaxValueLimit}. Default {BrowseQuery.UsualValueLimit}.", "1024"),
+            new("budgetMs", "integer", $"Time budget of the search, up to {BrowseQuery.MaxBudget}. Default {BrowseQuery.UsualBudget}.", "2000"),
+            new("cursor", "string", "The cursor from the previous response. Use the same order and partition.", "AQ"),
             new("isolation", "string", "committed (the default) or uncommitted, as for reading a partition.", "committed"),
         ],
     };
 
     public static readonly EndpointDoc Raw = new(
-        "Download a value", "The value of one message, byte for byte; empty for a tombstone.", Reading, [new(200, null), Fails(400), Fails(404), Fails(416), Fails(503)]);
+        "Download a value",
+            "Returns the raw bytes of one message value; empty for a tombstone.", Reading, [new(200, null), Fails(400), Fails(404), Fails(416), Fails(503)]);
 
     public static readonly EndpointDoc Decoded = new(
-        "Read a value by its schema",
-        "As JSON, when the message names its schema by a header schema-id or by the first five bytes of its value, as the serialisers of schema registries do.",
+        "Decode a value with its schema",
+        "Returns the value as JSON. The message must specify its schema in the header schema-id or in the first five bytes of its "
+            + "value, as schema registry serializers do.",
         Reading,
         [new(200, typeof(DecodedAnswer), """{"schemaId":7,"schemaType":"AVRO","json":"{\"id\":4711}","truncated":false}"""), Fails(400), Fails(404), Fails(422), Fails(503)])
     {
-        Parameters = [new("valueLimit", "integer", "Letters of the JSON, at most. Default: all.", "65536")],
+        Parameters = [new("valueLimit", "integer", "Maximum characters of the JSON. Default: no limit.", "65536")],
     };
 
     public static readonly EndpointDoc State = new(
-        "Where a message is",
-        "In the log, and for each group that has read its partition. What happened to it before is in its trace (/v1/traces/search).",
+        "Get the state of a message",
+        "Returns the state of the message in the log and in each group that has consumed from its partition. For its history, see "
+            + "its trace (/v1/traces/search).",
         Reading,
         [
             new(200, typeof(MessageStateAnswer), """{"state":"readable","logStartOffset":0,"highWatermark":42,"groups":[{"group":"billing","state":"in-work","paused":false,"consumer":"c7","attempt":3,"leaseMsLeft":12000}]}"""),
@@ -60,8 +64,8 @@ internal static class BrowseDocs
         ]);
 
     public static readonly EndpointDoc Stats = new(
-        "Topics in figures",
-        "A line for each topic: how much it holds, and how many of its partitions are in trouble.",
+        "Get topic statistics",
+        "Returns the size of each topic and the number of its unhealthy partitions.",
         "Topics",
         [
             new(200, typeof(TopicStatsAnswer), """
@@ -73,15 +77,15 @@ internal static class BrowseDocs
     {
         Parameters =
         [
-            new("topic", "string", "Only this one.", "orders"),
-            new("sort", "string", "What comes first: name (default), or the largest size, the most partitions, the newest by created, busy for the most messages in the last hour, idle for the longest unused.", "size"),
+            new("topic", "string", "Only this topic.", "orders"),
+            new("sort", "string", "Sort order: name (default), size (largest first), partitions (most first), created (newest first), busy (most messages in the last hour first) or idle (longest unused first).", "size"),
             .. RestDocs.Pages,
         ],
     };
 
     public static readonly EndpointDoc Session = new(
-        "Who is asking",
-        "The caller as this node knows it, and what it may do with the cluster. A console also learns what it may do.",
+        "Get the caller's identity",
+        "Returns the caller's identity and cluster permissions. For the console, it also returns the console mode.",
         "Access",
         [new(200, typeof(SessionAnswer), """{"node":"n1","version":"1.0.0","authentication":true,"user":"ann","admin":true,"roles":["admin"],"cluster":["describe","alter"],"console":"read"}"""), Fails(401), Fails(503)]);
 

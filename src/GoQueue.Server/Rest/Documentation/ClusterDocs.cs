@@ -19,8 +19,9 @@ internal static class ClusterDocs
         """;
 
     public static readonly EndpointDoc Cluster = new(
-        "The cluster",
-        "Its id, its controller, its metadata quorum with the progress of each member (known to the leader only), and how much there is.",
+        "Describe the cluster",
+        "Returns the cluster id, the controller, resource counts, and the metadata quorum. Only the leader reports the progress of "
+            + "each quorum member.",
         Tag,
         [
             new(200, typeof(V1.GetClusterResponse), """
@@ -32,16 +33,18 @@ internal static class ClusterDocs
         ]);
 
     public static readonly EndpointDoc Quorum = new(
-        "The metadata quorum", "Term, leader, what is decided and applied, and the members; the part of the cluster's answer.", Tag, [new(200, typeof(V1.Quorum)), Fails(503)]);
+        "Describe the metadata quorum",
+            "Returns the term, the leader, the commit and applied indexes, and the members. The cluster description contains "
+            + "the same data.", Tag, [new(200, typeof(V1.Quorum)), Fails(503)]);
 
     public static readonly EndpointDoc Health = new(
-        "Health of the cluster",
-        "What is wrong, counted and in sentences that say what to do. Always 200; healthy tells.",
+        "Get cluster health",
+        "Returns problem counts and a recommended action for each problem. The status is always 200; check the field healthy.",
         Tag,
         [
             new(200, typeof(V1.GetClusterHealthResponse), """
                 {"healthy":false,"hasController":true,"fencedBrokers":["n3"],"offlinePartitions":0,"underMinInSyncPartitions":0,"underReplicatedPartitions":4,
-                 "notPreferredPartitions":2,"reassigningPartitions":0,"uncleanEvents":0,"problems":["node n3 is not heard of: start it, or drain and remove it if it will not come back"],
+                 "notPreferredPartitions":2,"reassigningPartitions":0,"uncleanEvents":0,"problems":["node n3 is not sending heartbeats: start it, or drain and remove it if it will not return"],
                  "fencedBrokersSinceMs":1767225600000,"underReplicatedSinceMs":1767225609000}
                 """),
             Fails(503),
@@ -49,7 +52,7 @@ internal static class ClusterDocs
 
     public static readonly EndpointDoc Brokers = new(
         "Brokers",
-        "Every registered node, with what it keeps and leads.",
+        "Returns every registered node with its replica and leader counts.",
         Tag,
         [
             new(200, typeof(V1.ListBrokersResponse), """
@@ -61,30 +64,32 @@ internal static class ClusterDocs
         ]);
 
     public static readonly EndpointDoc Partitions = new(
-        "Partitions of the cluster",
-        "By topic name and number, those that fit all conditions, a page at a time.",
+        "List partitions",
+        "Returns one page of the partitions that match all filters, ordered by topic name and partition number.",
         Tag,
         [new(200, typeof(V1.ListPartitionsResponse), $$"""{"partitions":[{{PartitionExample}}],"nextPageToken":"","total":1}"""), Fails(400), Fails(404), Fails(503)])
     {
         Parameters =
         [
             new("topic", "string", "Only this topic.", "orders"),
-            new("node", "string", "Only those with a replica on this node.", "n1"),
-            new("offline", "string", "true: only those that nobody leads.", "false"),
-            new("underReplicated", "string", "true: only those with fewer replicas in sync than there should be.", "true"),
-            new("underMinInSync", "string", "true: only those that refuse acks=all.", "false"),
-            new("reassigning", "string", "true: only those that move.", "false"),
-            new("pageSize", "integer", "Partitions at most, up to 10000. Default 1000.", "100"),
-            new("pageToken", "string", "nextPageToken of the page before.", "orders:99"),
+            new("node", "string", "Only partitions with a replica on this node.", "n1"),
+            new("offline", "string", "true: only partitions without a leader.", "false"),
+            new("underReplicated", "string", "true: only under-replicated partitions.", "true"),
+            new("underMinInSync", "string", "true: only partitions that reject acks=all.", "false"),
+            new("reassigning", "string", "true: only partitions that are being reassigned.", "false"),
+            new("pageSize", "integer", "Maximum partitions, up to 10000. Default 1000.", "100"),
+            new("pageToken", "string", "nextPageToken of the previous page.", "orders:99"),
         ],
     };
 
     public static readonly EndpointDoc Events = new(
-        "Events", "The newest choices that may have cost acknowledged messages, oldest first; at most 1000.", Tag, [new(200, typeof(V1.ListEventsResponse)), Fails(503)]);
+        "Events",
+            "Returns the latest 1000 events that may have lost acknowledged messages, such as unclean elections, oldest first.", Tag, [new(200, typeof(V1.ListEventsResponse)), Fails(503)]);
 
     public static readonly EndpointDoc Plan = new(
         "Plan a reassignment",
-        "What would be moved to even out the cluster, or these topics. Changes nothing; the answer can be sent to POST /v1/admin/reassignments as it is.",
+        "Returns the moves that would balance the cluster or the given topics, and changes nothing. The response can be sent "
+            + "unchanged to POST /v1/admin/reassignments.",
         Tag,
         [new(200, typeof(V1.PlanReassignmentResponse), """{"moves":[{"topic":"orders","partition":0,"from":["n1","n2","n3"],"to":["n1","n2","n4"]}]}"""), Fails(400), Fails(404), Fails(503)])
     {
@@ -92,31 +97,38 @@ internal static class ClusterDocs
     };
 
     public static readonly EndpointDoc StartReassignment = new(
-        "Begin a reassignment",
-        "Moves replicas to where they are wanted; without moves, as a plan made now for the topics says. Answers when it is decided; GET tells how far it is. With asPlanned nothing begins (412) when a partition has other replicas by now than its move begins with.",
+        "Start a reassignment",
+        "Moves replicas to their target nodes. Without moves, the broker generates a plan for the topics. Returns when the "
+            + "reassignment is committed; use GET to follow its progress. With asPlanned, the request fails (412) and nothing starts if "
+            + "the replicas of a partition differ from those that its move starts from.",
         Tag,
         [new(202, typeof(V1.Reassignment), ProgressExample), Fails(400), Fails(404), Fails(412), Fails(503)])
     {
         Body = new Takes(typeof(V1.StartReassignmentRequest), """{"moves":[{"topic":"orders","partition":0,"to":["n1","n2","n4"]}],"bytesPerSecond":52428800}"""),
     };
 
-    public static readonly EndpointDoc GetReassignment = new("Progress of the reassignment", "How far the moves are. bytesLeft and secondsLeft are estimates of the leaders, asked now; null while one does not answer or nothing has arrived.", Tag, [new(200, typeof(V1.Reassignment), ProgressExample), Fails(503)]);
+    public static readonly EndpointDoc GetReassignment = new("Get reassignment progress",
+        "bytesLeft and secondsLeft are current estimates from the partition leaders. They are null if a leader does not "
+        + "respond or no data has been copied yet.", Tag, [new(200, typeof(V1.Reassignment), ProgressExample), Fails(503)]);
 
     public static readonly EndpointDoc AlterReassignment = new(
-        "Bound the reassignment", "Bytes a second for each broker, in and out; 0 for none.", Tag, [new(200, typeof(V1.Reassignment), ProgressExample), Fails(400), Fails(503)])
+        "Throttle the reassignment",
+            "Sets the inbound and outbound bytes per second for each broker; 0 means no limit.", Tag, [new(200, typeof(V1.Reassignment), ProgressExample), Fails(400), Fails(503)])
     {
         Body = new Takes(typeof(V1.AlterReassignmentRequest), """{"bytesPerSecond":104857600}"""),
     };
 
     public static readonly EndpointDoc CancelReassignment = new(
-        "Cancel the reassignment", "Turns back every move that is under way, or those of one topic.", Tag, [new(200, typeof(V1.Reassignment), ProgressExample), Fails(404), Fails(503)])
+        "Cancel the reassignment",
+            "Reverts all moves in progress, or the moves of one topic.", Tag, [new(200, typeof(V1.Reassignment), ProgressExample), Fails(404), Fails(503)])
     {
         Parameters = [new("topic", "string", "Only the moves of this topic.", "orders")],
     };
 
     public static readonly EndpointDoc TransferLeader = new(
-        "Transfer a leadership",
-        "Makes a replica the leader, the preferred one when none is named. A replica that is not in sync only when forced, which may cost acknowledged messages and is recorded.",
+        "Transfer partition leadership",
+        "Makes a replica the leader; the default is the preferred replica. Electing an out-of-sync replica must be forced, may lose "
+            + "acknowledged messages, and is recorded.",
         Tag,
         [new(200, typeof(V1.PartitionStatus), PartitionExample), Fails(400), Fails(404), Fails(412), Fails(503)])
     {
@@ -124,7 +136,7 @@ internal static class ClusterDocs
     };
 
     public static readonly EndpointDoc BalanceLeaders = new(
-        "Balance leaderships", "Gives every leadership that it can back to the preferred replica.", Tag, [new(200, typeof(V1.BalanceLeadersResponse), """{"changed":3}"""), Fails(503)])
+        "Elect preferred leaders", "Moves the leadership of each partition back to its preferred replica where possible.", Tag, [new(200, typeof(V1.BalanceLeadersResponse), """{"changed":3}"""), Fails(503)])
     {
         Body = new Takes(typeof(V1.BalanceLeadersRequest), "{}"),
     };
@@ -140,7 +152,8 @@ internal static class ClusterDocs
 
     public static readonly EndpointDoc Drain = new(
         "Drain a node",
-        "Empties it: nothing new, no leaderships, and its replicas move to others; also a node that is gone. Refused when the others are too few.",
+        "Moves all leaderships and replicas off the node and stops placing new ones on it. Also works for a node that is down. "
+            + "Fails if too few other nodes remain.",
         Tag,
         [new(202, typeof(V1.Reassignment), ProgressExample), Fails(400), Fails(404), Fails(503)])
     {
@@ -148,19 +161,20 @@ internal static class ClusterDocs
     };
 
     public static readonly EndpointDoc Undrain = new(
-        "End the draining of a node", "It takes replicas again; what moved away stays away until it is planned back.", Tag, [new(200, typeof(V1.UndrainBrokerResponse), "{}"), Fails(404), Fails(503)])
+        "Stop draining a node", "The node accepts replicas again. Replicas that have moved return only through a new reassignment.", Tag, [new(200, typeof(V1.UndrainBrokerResponse), "{}"), Fails(404), Fails(503)])
     {
         Body = new Takes(typeof(V1.BalanceLeadersRequest), "{}"),
     };
 
     public static readonly EndpointDoc Promote = new(
-        "Let a node vote", "Makes a learner of the metadata quorum a voter now; the controller does so by itself up to five.", Tag, [new(200, typeof(V1.PromoteBrokerResponse), "{}"), Fails(404), Fails(412), Fails(503)])
+        "Promote a node to voter", "Promotes a learner of the metadata quorum to voter immediately. The controller automatically promotes learners until there are five voters.", Tag, [new(200, typeof(V1.PromoteBrokerResponse), "{}"), Fails(404), Fails(412), Fails(503)])
     {
         Body = new Takes(typeof(V1.BalanceLeadersRequest), "{}"),
     };
 
     public static readonly EndpointDoc Remove = new(
-        "Remove a node", "Forgets it for good, as a member of the quorum and as a broker. Drain it and stop it before.", Tag, [new(204, null), Fails(404), Fails(412), Fails(503)]);
+        "Remove a node",
+            "Permanently removes the node from the quorum and from the brokers. Drain and stop the node first.", Tag, [new(204, null), Fails(404), Fails(412), Fails(503)]);
 
     private static Returns Fails(int status) => new(status, typeof(ProblemAnswer));
 }

@@ -14,43 +14,46 @@ internal static class DelayedDocs
 
     public static readonly EndpointDoc List = new(
         "List delayed messages",
-        "Those that wait, by the time at which they are due.",
+        "Returns the pending messages in order of delivery time.",
         Delayed,
         [new(200, typeof(DelayedListAnswer), $$"""{"messages":[{{WaitingExample}}],"count":1}"""), Fails(400), Fails(404), Fails(503)])
     {
-        Parameters = [new("limit", "integer", $"Messages at most, 0 to {DelayedEndpoints.MaxLimit}. Default {DelayedEndpoints.DefaultLimit}.", "100")],
+        Parameters = [new("limit", "integer", $"Maximum messages, 0 to {DelayedEndpoints.MaxLimit}. Default {DelayedEndpoints.DefaultLimit}.", "100")],
     };
 
     public static readonly EndpointDoc Get = new(
         "Get a delayed message",
-        "By the partition and offset that the answer to its publishing named.",
+        "Identify the message by the partition and offset from its publish response.",
         Delayed,
         [new(200, typeof(DelayedMessageAnswer), WaitingExample), Fails(400), Fails(404), Fails(409), Fails(503)]);
 
     public static readonly EndpointDoc Cancel = new(
         "Cancel a delayed message",
-        "It is never delivered once this is answered. ALREADY_DELIVERED (409) when it was.",
+        "After a successful response, the message is never delivered. Fails with ALREADY_DELIVERED (409) if it was already delivered.",
         Delayed,
         [new(204, null), Fails(400), Fails(404), Fails(409), Fails(503)]);
 
     public static readonly EndpointDoc Move = new(
-        "Deliver a delayed message at another time",
-        "Earlier or later. It keeps its partition and offset until it is delivered.",
+        "Reschedule a delayed message",
+        "The new time can be earlier or later. The message keeps its partition and offset until it is delivered.",
         Delayed,
         [new(204, null), Fails(400), Fails(404), Fails(409), Fails(503)])
     {
         Body = new Takes(typeof(MoveDelayedBody), """{"deliverAt":"2026-01-31T12:00:00Z"}"""),
     };
 
-    public static readonly EndpointDoc GetByKey = Get with { Summary = "Get a delayed message by its schedule key", Description = "The one that waits under the scheduleKey of its publishing." };
+    public static readonly EndpointDoc GetByKey = Get with { Summary = "Get a delayed message by its schedule key", Description =
+        "Returns the pending message that was published with this scheduleKey." };
 
-    public static readonly EndpointDoc CancelByKey = Cancel with { Summary = "Cancel a delayed message by its schedule key", Description = "ALREADY_DELIVERED (409) when none waits under it: it was delivered or cancelled, or there never was one." };
+    public static readonly EndpointDoc CancelByKey = Cancel with { Summary = "Cancel a delayed message by its schedule key", Description =
+        "Fails with ALREADY_DELIVERED (409) if no message is pending with this key: the message was delivered or cancelled, or never "
+        + "existed." };
 
-    public static readonly EndpointDoc MoveByKey = Move with { Summary = "Deliver a delayed message at another time, by its schedule key" };
+    public static readonly EndpointDoc MoveByKey = Move with { Summary = "Reschedule a delayed message by its schedule key" };
 
     public static readonly EndpointDoc Stats = new(
-        "Delayed messages in figures",
-        "How many wait and were delivered, and how late, by topic.",
+        "Get delayed message statistics",
+        "Returns the pending and delivered message counts and the delivery lateness, by topic.",
         Delayed,
         [new(200, typeof(DelayStatsAnswer), """{"topics":[{"topic":"orders","pending":12,"delivered":3400,"lateness":{"p50Ms":3,"p99Ms":11,"maxMs":48}}]}"""), Fails(400), Fails(404), Fails(503)])
     {
@@ -65,7 +68,7 @@ internal sealed record DelayedListAnswer
 {
     public required IReadOnlyList<DelayedMessageAnswer> Messages { get; init; }
 
-    [Description("How many wait in the whole topic.")]
+    [Description("Number of pending messages in the whole topic.")]
     public required long Count { get; init; }
 }
 
@@ -75,6 +78,8 @@ internal sealed record DelayedMessageAnswer : MessageAnswer
     [Description("Milliseconds since 1970.")]
     public required long DeliverAt { get; init; }
 
-    [Description("Who published it, or made its schedule: a user, or an address while nobody is asked who they are. Null when that is not known.")]
+    [Description(
+        "The user who published the message or created its schedule, or the client address if authentication is disabled. Null if "
+        + "unknown.")]
     public string? Producer { get; init; }
 }

@@ -18,8 +18,10 @@ internal sealed record EndpointDoc(string Summary, string Description, string Ta
         Parameters =
         [
             .. Parameters,
-            new Parameter("dryRun", "boolean", "Changes nothing and answers a Plan (200): its id, and what would change.", "false"),
-            new Parameter("plan", "string", "Does exactly what the plan of this id has shown, or nothing (412) when it would be something else by now.", string.Empty),
+            new Parameter("dryRun", "boolean", "Changes nothing and returns a Plan (200) with its id and the changes that the request would make.", "false"),
+            new Parameter("plan", "string",
+                "Executes exactly the plan with this id. Fails (412) without changes if the outcome would now differ from "
+                + "the plan.", string.Empty),
         ],
         Returns =
         [

@@ -12,7 +12,8 @@ internal static class GroupDocs
 
     public static readonly EndpointDoc Poll = new(
         "Lease messages",
-        "Waits for the first message when asked to. A leased message is the caller's until it is acknowledged or its lease is over; then somebody else gets it. A caller that goes away before the answer leaves no leases.",
+        "Supports long polling for the first message. A message is leased to the caller until it is acknowledged or its lease "
+            + "expires; after expiry, it is redelivered. If the caller disconnects before the response, its leases are released.",
         Queues,
         [
             new(200, typeof(PollAnswer), $$"""{"messages":[{"topic":"orders","partition":2,"offset":41,"timestamp":1767225600000,"key":"customer-17","value":"first","headers":{},"priority":"normal","receipt":"{{Receipt}}","attempt":1,"leaseExpiresAt":1767225630000}],"ranges":[{"topic":"orders","partition":2,"firstOffset":41,"count":1,"receipt":"{{Receipt}}"}]}"""),
@@ -23,23 +24,24 @@ internal static class GroupDocs
     };
 
     public static readonly EndpointDoc Ack = Settles(
-        "Acknowledge messages", "They are done. Once this is answered they are never delivered to the group again.", typeof(AckBody), $$"""{"receipts":["{{Receipt}}"]}""");
+        "Acknowledge messages", "Marks the messages as processed. After a successful response, they are never redelivered to the group.", typeof(AckBody), $$"""{"receipts":["{{Receipt}}"]}""");
 
     public static readonly EndpointDoc Nack = Settles(
-        "Return messages that failed",
-        "They are delivered again after a pause, up to the maxAttempts of the topic; then they go to the dead letters.",
+        "Negatively acknowledge (nack) messages",
+        "The messages are redelivered after a backoff. After the topic's maxAttempts, they are dead-lettered.",
         typeof(NackBody),
-        $$"""{"receipts":["{{Receipt}}"],"delayMs":5000,"reason":"the payment service does not answer"}""");
+        $$"""{"receipts":["{{Receipt}}"],"delayMs":5000,"reason":"the payment service is unavailable"}""");
 
     public static readonly EndpointDoc Reject = Settles(
-        "Reject messages", "They will never work, and go to the dead letters now.", typeof(RejectBody), $$"""{"receipts":["{{Receipt}}"],"reason":"not an order"}""");
+        "Reject messages", "Dead-letters the messages immediately, without further retries.", typeof(RejectBody), $$"""{"receipts":["{{Receipt}}"],"reason":"not an order"}""");
 
     public static readonly EndpointDoc Visibility = Settles(
-        "Change leases", "The lease lasts so long from now on; 0 gives the messages back at once, which does not count as a failure.", typeof(VisibilityBody), $$"""{"receipts":["{{Receipt}}"],"visibilityMs":60000}""");
+        "Change the visibility timeout", "Sets the remaining duration of the lease. 0 releases the messages immediately, which does not count as a failure.", typeof(VisibilityBody), $$"""{"receipts":["{{Receipt}}"],"visibilityMs":60000}""");
 
     public static readonly EndpointDoc Join = new(
         "Join a group",
-        "For who wants partitions of its own. The answer names the member; it polls with that name, commits, and sends heartbeats.",
+        "Joins as a member, which a consumer needs in order to be assigned partitions. The response contains the member id for "
+            + "polls, commits and heartbeats.",
         Groups,
         [new(200, typeof(V1.GroupsJoinResponse), """{"member":"m-1","epoch":1,"heartbeatMs":3000,"assignment":[{"topic":"orders","partition":0}]}"""), Fails(400), Fails(404), Fails(409), Fails(429), Fails(503)])
     {
@@ -47,22 +49,24 @@ internal static class GroupDocs
     };
 
     public static readonly EndpointDoc Heartbeat = new(
-        "Stay in a group",
-        "Every heartbeatMs. Tells what the member is to read; what is in revoke it stops reading, commits, and leaves out of owned from then on.",
+        "Send a group heartbeat",
+        "Send one every heartbeatMs. The response contains the member's assignment. For each partition in revoke, the member must "
+            + "stop reading, commit, and omit the partition from owned.",
         Groups,
         [new(200, typeof(V1.GroupsHeartbeatResponse), """{"epoch":2,"assignment":[{"topic":"orders","partition":0}],"revoke":[]}"""), Fails(400), Fails(404), Fails(409), Fails(503)])
     {
         Body = new Takes(typeof(HeartbeatBody), """{"member":"m-1","epoch":2,"owned":[{"topic":"orders","partition":0}]}"""),
     };
 
-    public static readonly EndpointDoc Leave = new("Leave a group", "Its partitions go to the others at once.", Groups, [new(204, null), Fails(404), Fails(409), Fails(503)])
+    public static readonly EndpointDoc Leave = new("Leave a group",
+        "The member's partitions are reassigned immediately.", Groups, [new(204, null), Fails(404), Fails(409), Fails(503)])
     {
         Body = new Takes(typeof(LeaveBody), """{"member":"m-1"}"""),
     };
 
     public static readonly EndpointDoc Commit = new(
         "Commit offsets",
-        "Everything before them is done. Refused for a member that lost the partition.",
+        "Marks all messages before the offsets as processed. Fails if the member no longer owns the partition.",
         Groups,
         [new(200, typeof(V1.GroupsCommitResponse), "{}"), Fails(400), Fails(404), Fails(409), Fails(416), Fails(503)])
     {
@@ -70,14 +74,14 @@ internal static class GroupDocs
     };
 
     public static readonly EndpointDoc List = new(
-        "List groups", "In ordinal order of their names.", Groups, [new(200, typeof(V1.GroupsListResponse), """{"groups":[{"group":"billing","type":"exclusive","state":"stable","memberCount":2}],"nextPageToken":null,"total":1}"""), Fails(400), Fails(503)])
+        "List groups", "Returns the groups in ordinal order of their names.", Groups, [new(200, typeof(V1.GroupsListResponse), """{"groups":[{"group":"billing","type":"exclusive","state":"stable","memberCount":2}],"nextPageToken":null,"total":1}"""), Fails(400), Fails(503)])
     {
         Parameters = RestDocs.Pages,
     };
 
     public static readonly EndpointDoc Describe = new(
         "Get a group",
-        "Its members, its place in each partition, how far it is behind, and why partitions were last moved.",
+        "Returns the members, the committed offset and lag of each partition, and the reason for the last rebalance.",
         Groups,
         [
             new(200, typeof(V1.GroupsDescribeResponse), """
@@ -89,16 +93,19 @@ internal static class GroupDocs
         ]);
 
     public static readonly EndpointDoc Leases = new(
-        "Messages in work",
-        "Who has leased which messages of a group, and how long yet.",
+        "List in-flight messages",
+        "Returns the leased messages of a group, with their consumers and remaining lease times.",
         Groups,
         [new(200, typeof(LeasesAnswer), """{"leases":[{"topic":"orders","partition":0,"offset":41,"messages":1,"consumer":"c7","attempt":3,"msLeft":12000,"receipt":"AZq7gR2NdEOpKw3c1v8XhGUAAAACAAAAAAAAACkAAAABf-3qgJ4sbVE"}]}"""), Fails(400), Fails(404), Fails(503)]);
 
-    public static readonly EndpointDoc Delete = new("Delete a group", "With its positions. Refused while it has members.", Groups, [new(204, null), Fails(404), Fails(409), Fails(503)]);
+    public static readonly EndpointDoc Delete = new("Delete a group",
+        "Deletes the group and its committed offsets. Fails while the group has members.", Groups, [new(204, null), Fails(404), Fails(409), Fails(503)]);
 
     public static readonly EndpointDoc ResetOffsets = new(
-        "Move a group in a topic",
-        "To the start, the end, an offset or a time. With dryRun it only says what would change, and planned does that and nothing else. A group with members needs such a plan: it is paused meanwhile, and they go on from there.",
+        "Reset the offsets of a group",
+        "Resets the offsets in a topic to the start, the end, an offset or a time. dryRun only returns the changes, and planned "
+            + "applies exactly those changes. A group with members requires such a plan: the group is paused during the reset, and its "
+            + "members resume from the new offsets.",
         Groups,
         [new(200, typeof(V1.GroupsResetOffsetsResponse), """{"partitions":[{"partition":0,"from":42,"to":0}]}"""), Fails(400), Fails(404), Fails(409), Fails(412), Fails(416), Fails(503)])
     {
@@ -106,20 +113,22 @@ internal static class GroupDocs
     };
 
     public static readonly EndpointDoc Pause = new(
-        "Pause or resume a group", "A paused group gets no messages; what is leased can still be settled.", Groups, [new(204, null), Fails(404), Fails(503)])
+        "Pause or resume a group",
+            "A paused group receives no messages. Messages that are already leased can still be settled.", Groups, [new(204, null), Fails(404), Fails(503)])
     {
         Body = new Takes(typeof(PauseBody), """{"resume":false}"""),
     };
 
     public static readonly EndpointDoc Reliability = new(
-        "Deliveries under way",
-        "For each topic that groups read: what waits for them, what is leased, and what is in its dead letters.",
+        "Get delivery statistics",
+        "Returns the waiting, leased and dead-lettered message counts of each topic that groups consume.",
         Queues,
         [new(200, typeof(ReliabilityAnswer), """{"topics":[{"topic":"orders","ready":10,"inFlight":2,"deadLetters":1,"groups":[{"group":"billing","ready":10,"inFlight":2}]}]}"""), Fails(503)]);
 
     public static readonly EndpointDoc Priority = new(
         "Priorities",
-        "What waits of each priority, what is leased, and how fast it is delivered, by partition and group. Where no group reads, group is null and all messages wait.",
+        "Returns the waiting and leased message counts and the delivery rate of each priority, by partition and group. If no group "
+            + "consumes a partition, group is null and all messages count as waiting.",
         Queues,
         [
             new(200, typeof(V1.GroupsPriorityStatsResponse), """
@@ -129,12 +138,12 @@ internal static class GroupDocs
             Fails(400), Fails(404), Fails(503),
         ])
     {
-        Parameters = [new("topic", "string", "Only of this topic. Default: all but dead letters.", "orders"), new("group", "string", "Only for this group.", "billing")],
+        Parameters = [new("topic", "string", "Only this topic. Default: all topics except dead-letter topics.", "orders"), new("group", "string", "Only this group.", "billing")],
     };
 
     private static EndpointDoc Settles(string summary, string description, Type body, string example) => new(
         summary,
-        description + " 207 when some receipts hold and some do not.",
+        description + " Returns 207 if only some of the receipts are valid.",
         Queues,
         [new(200, typeof(SettleAnswer), $$"""{"results":[{"receipt":"{{Receipt}}"}],"failed":0}"""), new(207, typeof(SettleAnswer)), Fails(400), Fails(404), Fails(409), Fails(503)])
     {

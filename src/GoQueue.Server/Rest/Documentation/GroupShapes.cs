@@ -5,13 +5,13 @@ namespace GoQueue.Server.Rest.Documentation;
 /// <summary>Messages that are leased to the caller.</summary>
 internal sealed record PollAnswer
 {
-    [Description("Empty when the wait is over.")]
+    [Description("Empty if the wait time expired.")]
     public required IReadOnlyList<LeasedMessageAnswer> Messages { get; init; }
 
-    [Description("The same messages: neighbours that were leased together, with one receipt for all of them.")]
+    [Description("The same messages as ranges of consecutive messages that were leased together, with one receipt per range.")]
     public required IReadOnlyList<LeasedRangeAnswer> Ranges { get; init; }
 
-    [Description("To a member: goes back with its next poll, as it is.")]
+    [Description("For a group member: send it unchanged with the next poll.")]
     public string? Received { get; init; }
 }
 
@@ -20,13 +20,15 @@ internal sealed record LeasedMessageAnswer : MessageAnswer
 {
     public required string Topic { get; init; }
 
-    [Description("Settles this delivery of the message; the next delivery has another one.")]
+    [Description("Settles this delivery of the message. Each delivery has a new receipt.")]
     public required string Receipt { get; init; }
 
-    [Description("1: delivered to the group for the first time.")]
+    [Description("Delivery count; 1 for the first delivery to the group.")]
     public required int Attempt { get; init; }
 
-    [Description("Server's clock, milliseconds since 1970; then the message goes to somebody else. Null for an exclusive member: it keeps the messages as long as the partition.")]
+    [Description(
+        "Expiry of the lease by the server's clock, in milliseconds since 1970; the message is then redelivered. Null for a member of "
+        + "an exclusive group, which holds its messages as long as it owns the partition.")]
     public required long? LeaseExpiresAt { get; init; }
 }
 
@@ -39,10 +41,10 @@ internal sealed record LeasedRangeAnswer
 
     public required long FirstOffset { get; init; }
 
-    [Description("Messages, one behind the other.")]
+    [Description("Number of consecutive messages.")]
     public required int Count { get; init; }
 
-    [Description("Settles all of them, as long as none is settled by itself.")]
+    [Description("Settles all messages of the range, provided that none was settled individually.")]
     public required string Receipt { get; init; }
 }
 
@@ -51,7 +53,7 @@ internal sealed record SettleAnswer
 {
     public required IReadOnlyList<SettleResultAnswer> Results { get; init; }
 
-    [Description("Results that have an error.")]
+    [Description("Number of results that have an error.")]
     public required int Failed { get; init; }
 }
 
@@ -60,7 +62,7 @@ internal sealed record SettleResultAnswer
 {
     public required string Receipt { get; init; }
 
-    [Description("After visibility: the new end of the lease.")]
+    [Description("For a visibility request: the new expiry of the lease.")]
     public long? LeaseExpiresAt { get; init; }
 
     public BatchErrorAnswer? Error { get; init; }

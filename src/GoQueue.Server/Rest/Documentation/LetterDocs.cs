@@ -8,12 +8,12 @@ internal static class LetterDocs
     private const string Tag = "Queues";
 
     public static readonly EndpointDoc List = new(
-        "Topics with dead letters", "How many messages each has that were given up and not sent again.", Tag,
+        "List topics with dead-lettered messages", "Returns, for each topic, the number of dead-lettered messages that have not been redriven.", Tag,
         [new(200, typeof(LetterListAnswer), """{"topics":[{"topic":"orders.dlq","letters":214,"oldestMs":1767225600000}]}"""), Fails(503)]);
 
     public static readonly EndpointDoc Reasons = new(
-        "Dead letters by reason",
-        "Reads through the letters of a dead-letter topic that were not sent again.",
+        "Group dead-lettered messages by reason",
+        "Scans the messages of a dead-letter topic that have not been redriven.",
         Tag,
         [
             new(200, typeof(LetterReasonsAnswer), """
@@ -22,7 +22,7 @@ internal static class LetterDocs
             Fails(400), Fails(404), Fails(503),
         ])
     {
-        Parameters = [new("budgetMs", "integer", "How long to read, up to 10000. Default 3000.", "3000")],
+        Parameters = [new("budgetMs", "integer", "Time budget of the scan, up to 10000. Default 3000.", "3000")],
     };
 
     private static Returns Fails(int status) => new(status, typeof(ProblemAnswer));

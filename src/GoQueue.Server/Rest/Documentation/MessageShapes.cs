@@ -7,43 +7,52 @@ namespace GoQueue.Server.Rest.Documentation;
 /// <summary>A message to publish. Exactly one of value and valueBase64; at most one of key and keyBase64.</summary>
 internal record PublishBody
 {
-    [Description("Text key. Messages of one key go to one partition, in order.")]
+    [Description("Text key. Messages with the same key go to the same partition, in order.")]
     public string? Key { get; init; }
 
-    [Description("Key of any bytes, base64 with padding.")]
+    [Description("Binary key, as base64 with padding.")]
     public string? KeyBase64 { get; init; }
 
     [Description("A string is stored as its UTF-8 bytes, any other JSON value as its compact text, null as a tombstone.")]
     public JsonElement? Value { get; init; }
 
-    [Description("Value of any bytes, base64 with padding.")]
+    [Description("Binary value, as base64 with padding.")]
     public string? ValueBase64 { get; init; }
 
-    [Description("Name to value; a value is a string, null, {\"$base64\":\"...\"}, or an array of those for a name that repeats. goqueue-ttl-ms limits the life of the message.")]
+    [Description(
+        "Map of header names to values. A value is a string, null, {\"$base64\":\"...\"}, or an array of these for a repeated name. "
+        + "The header goqueue-ttl-ms sets the TTL of the message.")]
     public IReadOnlyDictionary<string, JsonElement>? Headers { get; init; }
 
-    [Description("Partition number; absent: by key, by messageId when there is no key, or spread when there is neither.")]
+    [Description(
+        "Partition number. If absent, the partition is chosen by key, then by messageId; messages with neither are spread across "
+        + "partitions.")]
     public int? Partition { get; init; }
 
     [Description("critical, high, normal, low or background. Default normal.")]
     public string? Priority { get; init; }
 
-    [Description("Whose message it is. Queues share deliveries of one priority out between these keys, so that one customer does not hold back the others. Kept as the header goqueue-fairness-key.")]
+    [Description(
+        "The owner of the message, such as a customer. Queues share the deliveries of each priority among fairness keys, so that one "
+        + "customer does not block the others. Stored as the header goqueue-fairness-key.")]
     public string? FairnessKey { get; init; }
 
-    [Description("Id of the message, 1 to 255 bytes: a message with the same id within the topic's deduplicationWindow is not stored again, and answered with the offset of the first.")]
+    [Description(
+        "Message id for deduplication, 1 to 255 bytes. A duplicate within the topic's deduplicationWindow is not stored; the response "
+        + "contains the offset of the original.")]
     public string? MessageId { get; init; }
 
-    [Description("Deliver it after this time: a number with ms, s, m, h or d. At most one of delay, delayMs and deliverAt.")]
+    [Description("Delivery delay: a number with ms, s, m, h or d. Specify at most one of delay, delayMs and deliverAt.")]
     public string? Delay { get; init; }
 
-    [Description("The same in milliseconds.")]
+    [Description("Delivery delay in milliseconds.")]
     public long? DelayMs { get; init; }
 
-    [Description("Deliver it at this time: milliseconds since 1970 or RFC 3339 with a zone. One that has passed means at once.")]
+    [Description("Delivery time: milliseconds since 1970 or RFC 3339 with a zone. A time in the past delivers the message immediately.")]
     public JsonElement? DeliverAt { get; init; }
 
-    [Description("With a delay: a name for the message while it waits. Another one of this name takes its place.")]
+    [Description(
+        "For a delayed message: a name that identifies it while it is pending. A new message with the same schedule key replaces it.")]
     public string? ScheduleKey { get; init; }
 }
 
@@ -66,10 +75,12 @@ internal sealed record PublishAnswer
     [Description("Milliseconds since 1970.")]
     public required long Timestamp { get; init; }
 
-    [Description("True when a message with this id was there already: offset and timestamp are those of the first.")]
+    [Description("True if a message with this id was already stored; offset and timestamp are those of the original.")]
     public bool? Duplicate { get; init; }
 
-    [Description("Of a delayed message: when it is due, milliseconds since 1970. Partition and offset name it until then; it gets another offset when it is delivered.")]
+    [Description(
+        "For a delayed message: the delivery time, in milliseconds since 1970. Partition and offset identify the message until then; "
+        + "it gets a new offset when it is delivered.")]
     public long? DeliverAt { get; init; }
 
     public required DurabilityAnswer Durability { get; init; }
@@ -78,13 +89,13 @@ internal sealed record PublishAnswer
 /// <summary>What the answer promises.</summary>
 internal sealed record DurabilityAnswer
 {
-    [Description("What was asked for: none, leader or all.")]
+    [Description("The requested acks level: none, leader or all.")]
     public required string Acks { get; init; }
 
-    [Description("Replicas that hold the message now.")]
+    [Description("Number of replicas that have the message.")]
     public required int Replicas { get; init; }
 
-    [Description("Whether each of them has it on its device.")]
+    [Description("Whether each of these replicas has flushed (fsync) the message to disk.")]
     public required bool Flushed { get; init; }
 }
 
@@ -101,7 +112,7 @@ internal sealed record BatchAnswer
 
     public required IReadOnlyList<BatchResultAnswer> Results { get; init; }
 
-    [Description("Results that have an error.")]
+    [Description("Number of results that have an error.")]
     public required int Failed { get; init; }
 
     public required DurabilityAnswer Durability { get; init; }
@@ -116,10 +127,10 @@ internal sealed record BatchResultAnswer
 
     public long? Timestamp { get; init; }
 
-    [Description("True when a message with this id was there already.")]
+    [Description("True if a message with this id was already stored.")]
     public bool? Duplicate { get; init; }
 
-    [Description("Of a delayed message: when it is due.")]
+    [Description("For a delayed message: the delivery time.")]
     public long? DeliverAt { get; init; }
 
     public BatchErrorAnswer? Error { get; init; }
@@ -140,19 +151,23 @@ internal sealed record MessagesAnswer
 {
     public required IReadOnlyList<MessageAnswer> Messages { get; init; }
 
-    [Description("Where to go on reading; may be beyond the last message when state records or expired messages lie between.")]
+    [Description("The offset to read next. It can skip offsets after the last message that hold internal records or expired messages.")]
     public required long NextOffset { get; init; }
 
-    [Description("Leader epoch of the record before nextOffset: sent along with it, a log that lost that record is noticed (LOG_TRUNCATED). Absent at the start of the log.")]
+    [Description(
+        "Leader epoch of the record before nextOffset. Send it with nextOffset to detect log truncation (LOG_TRUNCATED). Absent at the "
+        + "start of the log.")]
     public int? LastEpoch { get; init; }
 
     [Description("First offset that cannot be read yet.")]
     public required long HighWatermark { get; init; }
 
-    [Description("First offset that is still there; -1 when a new leader does not know it yet.")]
+    [Description("Log start offset; -1 if a new leader does not know it yet.")]
     public required long LogStartOffset { get; init; }
 
-    [Description("The topic that nextOffset is a position of: sent along with it, a topic that was deleted and made again is noticed (LOG_TRUNCATED).")]
+    [Description(
+        "Id of the topic that nextOffset belongs to. Send it with nextOffset to detect that the topic was deleted and re-created "
+        + "(LOG_TRUNCATED).")]
     public required string TopicId { get; init; }
 }
 
@@ -167,13 +182,13 @@ internal record MessageAnswer
 
     public string? Key { get; init; }
 
-    [Description("Instead of key when its bytes are not UTF-8.")]
+    [Description("Replaces key if the key is not valid UTF-8.")]
     public string? KeyBase64 { get; init; }
 
     [Description("Null for a tombstone.")]
     public string? Value { get; init; }
 
-    [Description("Instead of value when its bytes are not UTF-8.")]
+    [Description("Replaces value if the value is not valid UTF-8.")]
     public string? ValueBase64 { get; init; }
 
     public required IReadOnlyDictionary<string, JsonElement> Headers { get; init; }
@@ -188,16 +203,17 @@ internal sealed record OffsetsAnswer
 
     public required int Partition { get; init; }
 
-    [Description("First offset that is still there.")]
+    [Description("Log start offset: the first retained offset.")]
     public required long LogStartOffset { get; init; }
 
-    [Description("The next offset: one beyond the last readable message.")]
+    [Description("The offset after the last readable message.")]
     public required long HighWatermark { get; init; }
 
-    [Description("Where readers of committed messages stop: highWatermark, or the first message of the earliest open transaction.")]
+    [Description(
+        "Last stable offset, where read-committed consumers stop: highWatermark, or the first offset of the earliest open transaction.")]
     public required long LastStableOffset { get; init; }
 
-    [Description("With time: the first offset with a timestamp at or after it; null when there is none.")]
+    [Description("If time is specified: the first offset with a timestamp at or after that time; null if there is none.")]
     public long? Offset { get; init; }
 }
 
@@ -214,16 +230,18 @@ internal sealed record ProblemAnswer
 
     public required string Instance { get; init; }
 
-    [Description("Stable name of the failure, for example UNKNOWN_TOPIC.")]
+    [Description("Stable error code, for example UNKNOWN_TOPIC.")]
     public required string Code { get; init; }
 
-    [Description("Whether the same request may succeed later; then Retry-After says when to try.")]
+    [Description("Whether a retry of the same request may succeed. If so, Retry-After specifies when to retry.")]
     public required bool Retriable { get; init; }
 
-    [Description("Of a publish: whether the message may be stored all the same. Repeating it may then store it twice, unless the request names a producer.")]
+    [Description(
+        "For a publish: whether the message may have been stored despite the error. If so, a retry can store a duplicate unless the "
+        + "request specifies a producer.")]
     public bool? MayBeStored { get; init; }
 
-    [Description("That of the request's traceparent, if it had one; also in the log of the server.")]
+    [Description("The trace id from the request's traceparent, if it had one. It also appears in the server log.")]
     public required string TraceId { get; init; }
 }
 
@@ -233,16 +251,16 @@ internal sealed record HealthAnswer
     [Description("ok, ready, starting, joining, overloaded or draining.")]
     public required string Status { get; init; }
 
-    [Description("Why the node is not ready; of /health, what it ran out of within the last half minute.")]
+    [Description("Why the node is not ready. For /health: the resources that the node ran out of in the last 30 seconds.")]
     public IReadOnlyList<string>? Reasons { get; init; }
 
-    [Description("Of /health: what somebody should see to although the node works.")]
+    [Description("For /health: conditions that need attention although the node is working.")]
     public IReadOnlyList<string>? Warnings { get; init; }
 
-    [Description("Of /health, with TLS: whole days until the certificate in use expires, by the section of the options that names it.")]
+    [Description("For /health with TLS: whole days until each certificate in use expires, by configuration section.")]
     public IReadOnlyDictionary<string, int>? CertificateDaysLeft { get; init; }
 
-    [Description("Of /health, once the node takes part in a cluster.")]
+    [Description("For /health, once the node has joined a cluster.")]
     public ClusterHealthAnswer? Cluster { get; init; }
 }
 
@@ -251,24 +269,24 @@ internal sealed record ClusterHealthAnswer
 {
     public required bool Healthy { get; init; }
 
-    [Description("Node id; null while none is known here.")]
+    [Description("Node id; null if this node knows no controller.")]
     [JsonIgnore(Condition = JsonIgnoreCondition.Never)]
     public required string? Controller { get; init; }
 
-    [Description("Of the metadata quorum; raised by every election.")]
+    [Description("Term of the metadata quorum; every election increments it.")]
     public required long Term { get; init; }
 
     public required int Voters { get; init; }
 
     public required int FencedBrokers { get; init; }
 
-    [Description("Nobody leads them.")]
+    [Description("Partitions without a leader.")]
     public required int OfflinePartitions { get; init; }
 
-    [Description("They refuse acks=all.")]
+    [Description("Partitions that reject acks=all.")]
     public required int UnderMinInSyncPartitions { get; init; }
 
-    [Description("Fewer replicas are in sync than there should be.")]
+    [Description("Partitions with a replica out of sync.")]
     public required int UnderReplicatedPartitions { get; init; }
 }
 

@@ -12,36 +12,37 @@ internal static class NodeDocs
     private const string SettingExample = """
         {"node":"n1","settings":[{"key":"log-level","value":"debug","source":"cluster",
           "given":[{"source":"default","value":"information","place":""},{"source":"flag","value":"warning","place":"--log-level"},{"source":"cluster","value":"debug","place":""}],
-          "changesWhileRunning":true,"ofCluster":false,"allowed":"trace, debug, information, warning, error, critical, none","summary":"Least important level that is logged.","problem":null}]}
+          "changesWhileRunning":true,"ofCluster":false,"allowed":"trace, debug, information, warning, error, critical, none","summary":"Minimum log level.","problem":null}]}
         """;
 
     public static readonly EndpointDoc Settings = new(
-        "Settings of this node",
-        "Every setting: the value in force, and all that were given, weakest first. Other nodes are asked themselves.",
+        "Get the settings of this node",
+        "Returns the effective value of every setting and all configured values, lowest precedence first. Query each node separately.",
         Tag,
         [new(200, typeof(V1.ListSettingsResponse), SettingExample), Fails(400), Fails(503)])
     {
-        Parameters = [new("key", "string", "Only this one.", "log-level")],
+        Parameters = [new("key", "string", "Only this setting.", "log-level")],
     };
 
     public static readonly EndpointDoc Rates = new(
-        "The last hour",
-        "What this node did, in steps of ten seconds.",
+        "Get rates for the last hour",
+        "Returns the activity of this node in 10-second intervals.",
         Tag,
         [new(200, typeof(RatesAnswer), """{"node":"n1","diskFreeBytes":90000000000,"diskBytes":250000000000,"endMs":1767225600000,"stepMs":10000,"series":{"messagesIn":[120,118],"messagesDelivered":[118,119],"bytesIn":[9000,8900],"bytesOut":[9000,9000],"refusals":[0,0],"deadLetters":[0,0]}}"""), Fails(503)]);
 
     public static readonly EndpointDoc Audit = new(
-        "Audit log",
-        "The newest administrative acts and refusals that this node has recorded (audit.file), the newest first.",
+        "Get the audit log",
+        "Returns the latest administrative operations and denied requests that this node has recorded (audit.file), newest first.",
         Tag,
         [new(200, typeof(AuditAnswer), """{"recorded":true,"entries":[{"time":"2026-01-31T12:00:00Z","user":"ann","credential":"key","address":"10.0.0.7","client":"","act":"DELETE /v1/topics/{topic}","on":["topic orders"],"result":"ok"}]}"""), Fails(400)])
     {
-        Parameters = [new("limit", "integer", "Entries at most, up to 1000. Default 100.", "100")],
+        Parameters = [new("limit", "integer", "Maximum entries, up to 1000. Default 100.", "100")],
     };
 
     public static readonly EndpointDoc AlterSettings = new(
         "Change settings",
-        "Sets and unsets, all at once, for all nodes or the one that is named. Answers when it is decided and in force on this node; others follow within moments. Settings that take a restart are refused.",
+        "Sets and unsets settings atomically, for all nodes or for one node. Returns when the change is committed and applied on "
+            + "this node; other nodes apply it shortly afterwards. Settings that require a restart are rejected.",
         Tag,
         [new(200, typeof(V1.AlterSettingsResponse), SettingExample), Fails(400), Fails(404), Fails(503)])
     {
@@ -49,8 +50,9 @@ internal static class NodeDocs
     };
 
     public static readonly EndpointDoc Connections = new(
-        "Connections to this node",
-        "Those of clients, the oldest first. Other nodes are asked themselves. Bytes are counted by the system, and null where it does not tell.",
+        "List connections to this node",
+        "Returns client connections, oldest first. Query each node separately. Byte counts come from the operating system and are "
+            + "null if it does not report them.",
         Tag,
         [
             new(200, typeof(V1.ListConnectionsResponse), """
@@ -60,12 +62,13 @@ internal static class NodeDocs
             Fails(400),
         ])
     {
-        Parameters = [new("limit", "integer", "At most so many, up to 10000. Default 1000.", "100")],
+        Parameters = [new("limit", "integer", "Maximum connections, up to 10000. Default 1000.", "100")],
     };
 
     public static readonly EndpointDoc Diagnostics = new(
-        "Diagnostics of this node",
-        "Version, threads, metrics and the newest lines of the log, for a bug report; goqueue debug bundle collects those of all nodes. No messages, keys or secrets are in it.",
+        "Get diagnostics of this node",
+        "Returns the version, threads, metrics and latest log lines for a bug report. The response contains no messages, keys or "
+            + "secrets. goqueue debug bundle collects diagnostics from all nodes.",
         Tag,
         [
             new(200, typeof(V1.GetDiagnosticsResponse), """
@@ -75,7 +78,7 @@ internal static class NodeDocs
             Fails(400),
         ])
     {
-        Parameters = [new("logLines", "integer", "Lines of the log at most, up to 2000, which is the default.", "200")],
+        Parameters = [new("logLines", "integer", "Maximum log lines, up to 2000. Default 2000.", "200")],
     };
 
     private static Returns Fails(int status) => new(status, typeof(ProblemAnswer));

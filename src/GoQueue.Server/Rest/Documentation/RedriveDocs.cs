@@ -8,8 +8,10 @@ internal static class RedriveDocs
     private const string Tag = "Queues";
 
     public static readonly EndpointDoc Plan = new(
-        "Plan to send dead letters again",
-        "Looks through the letters and answers how many would be sent where; nothing is sent. Start the plan by its id. When there are too many to look at in ten seconds the plan is for those that were, and unread says how many offsets are left for another one.",
+        "Plan a redrive",
+        "Scans the dead-lettered messages and returns how many would be redriven to each topic. Nothing is redriven until the plan "
+            + "is started by its id. The scan stops after ten seconds; the plan then covers only the scanned messages, and unread is the "
+            + "number of offsets left for another plan.",
         Tag,
         [new(201, typeof(V1.Redrive), Example("planned", 0)), Fails(400), Fails(404), Fails(412), Fails(503)])
     {
@@ -17,19 +19,21 @@ internal static class RedriveDocs
     };
 
     public static readonly EndpointDoc List = new(
-        "List redrives", "Plans and jobs, the newest first. When there are 200 the oldest is forgotten that does not run.", Tag, [new(200, typeof(V1.RedrivesListResponse), $$"""{"redrives":[{{Example("running", 120)}}]}""")]);
+        "List redrives", "Returns plans and jobs, newest first. At the limit of 200, the oldest one that is not running is removed.", Tag, [new(200, typeof(V1.RedrivesListResponse), $$"""{"redrives":[{{Example("running", 120)}}]}""")]);
 
-    public static readonly EndpointDoc Get = new("Get a redrive", "With how far it is, as of a second ago.", Tag, [new(200, typeof(V1.Redrive), Example("running", 120)), Fails(400), Fails(404)]);
+    public static readonly EndpointDoc Get = new("Get a redrive", "Includes the progress, which is up to one second old.", Tag, [new(200, typeof(V1.Redrive), Example("running", 120)), Fails(400), Fails(404)]);
 
     public static readonly EndpointDoc Start = new(
         "Start a redrive",
-        "Does what was planned, or goes on with what was paused or has failed. A plan is refused (412) when other letters fit it by now. It runs on when its caller is gone and when nodes die; each letter is stored again and done with in one transaction, so it is in exactly one place.",
+        "Executes a plan, or resumes a paused or failed redrive. Fails (412) if different messages now match the plan. The redrive "
+            + "continues after the caller disconnects and after node failures. Each message is republished and acknowledged in one "
+            + "transaction, so it is neither lost nor duplicated.",
         Tag,
         [new(202, typeof(V1.Redrive), Example("running", 0)), Fails(400), Fails(404), Fails(412), Fails(503)]);
 
-    public static readonly EndpointDoc Pause = new("Pause a redrive", "After what is on its way.", Tag, [new(200, typeof(V1.Redrive), Example("paused", 120)), Fails(400), Fails(404), Fails(412), Fails(503)]);
+    public static readonly EndpointDoc Pause = new("Pause a redrive", "Pauses after the in-flight messages are complete.", Tag, [new(200, typeof(V1.Redrive), Example("paused", 120)), Fails(400), Fails(404), Fails(412), Fails(503)]);
 
-    public static readonly EndpointDoc Cancel = new("Cancel a redrive", "For good, after what is on its way. What was sent stays sent, the rest stays where it is.", Tag, [new(200, typeof(V1.Redrive), Example("cancelled", 120)), Fails(400), Fails(404), Fails(412), Fails(503)]);
+    public static readonly EndpointDoc Cancel = new("Cancel a redrive", "Cancels permanently after the in-flight messages are complete. Redriven messages are not rolled back; the others remain in the dead-letter topic.", Tag, [new(200, typeof(V1.Redrive), Example("cancelled", 120)), Fails(400), Fails(404), Fails(412), Fails(503)]);
 
     private static string Example(string state, int sent) => $$"""
         {"id":4711,"topic":"orders.dlq","state":"{{state}}","letters":214,"targets":[{"topic":"orders","letters":214}],"sent":{{sent}},"left":3,"tooOften":1,"unread":0,"rate":100,"choice":"reason: no stock","error":null,"user":"ann","plannedMs":1767225600000,"changedMs":1767225660000}

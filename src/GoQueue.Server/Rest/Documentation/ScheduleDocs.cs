@@ -13,11 +13,11 @@ internal static class ScheduleDocs
         {"topic":"reports","name":"daily","partition":0,"cron":"0 9 * * MON-FRI","timeZone":"Europe/Berlin","nextRun":1767340800000,"producer":"ann","message":{"key":null,"value":"make the report","headers":{},"priority":"normal"}}
         """;
 
-    private static readonly Parameter Count = new("count", "integer", $"How many, 1 to {ScheduleEndpoints.MaxRuns}. Default {ScheduleEndpoints.DefaultRuns}.", "10");
+    private static readonly Parameter Count = new("count", "integer", $"Number of runs, 1 to {ScheduleEndpoints.MaxRuns}. Default {ScheduleEndpoints.DefaultRuns}.", "10");
 
     public static readonly EndpointDoc Create = new(
         "Create a schedule",
-        "It publishes its message at every time of its rule: an interval or a cron expression. Repeating the call is answered like the first time.",
+        "The schedule publishes its message at each occurrence of an interval or a cron expression. The call is idempotent.",
         Schedules,
         [new(201, typeof(ScheduleAnswer), ScheduleExample), Fails(400), Fails(404), Fails(409), Fails(413), Fails(503)])
     {
@@ -26,34 +26,35 @@ internal static class ScheduleDocs
 
     public static readonly EndpointDoc List = new(
         "List schedules",
-        "Of one topic or of all, without their messages.",
+        "Returns the schedules of one topic or of all topics, without their messages.",
         Schedules,
         [new(200, typeof(ScheduleListAnswer), $$"""{"schedules":[{{ScheduleExample}}]}"""), Fails(400), Fails(404), Fails(503)])
     {
-        Parameters = [new("topic", "string", "Only of this topic.", "reports")],
+        Parameters = [new("topic", "string", "Only this topic.", "reports")],
     };
 
-    public static readonly EndpointDoc Get = new("Get a schedule", "With its message and its next time.", Schedules, [new(200, typeof(ScheduleAnswer), ScheduleExample), Fails(400), Fails(404), Fails(503)]);
+    public static readonly EndpointDoc Get = new("Get a schedule", "Includes the message and the next run time.", Schedules, [new(200, typeof(ScheduleAnswer), ScheduleExample), Fails(400), Fails(404), Fails(503)]);
 
-    public static readonly EndpointDoc Delete = new("Delete a schedule", "It publishes nothing once this is answered.", Schedules, [new(204, null), Fails(400), Fails(404), Fails(503)]);
+    public static readonly EndpointDoc Delete = new("Delete a schedule",
+        "After a successful response, the schedule publishes no more messages.", Schedules, [new(204, null), Fails(400), Fails(404), Fails(503)]);
 
-    public static readonly EndpointDoc Next = new("The next times of a schedule", "Milliseconds since 1970.", Schedules, [new(200, typeof(RunsAnswer), """{"runs":[1767340800000]}"""), Fails(400), Fails(404), Fails(503)])
+    public static readonly EndpointDoc Next = new("List the next runs of a schedule", "Milliseconds since 1970.", Schedules, [new(200, typeof(RunsAnswer), """{"runs":[1767340800000]}"""), Fails(400), Fails(404), Fails(503)])
     {
         Parameters = [Count],
     };
 
     public static readonly EndpointDoc Preview = new(
-        "The times that a schedule would have",
-        "To try a rule before there is a schedule.",
+        "Preview the runs of a schedule",
+        "Tests an interval or a cron expression without creating a schedule.",
         Schedules,
         [new(200, typeof(RunsAnswer), """{"runs":[1767340800000]}"""), Fails(400)])
     {
         Parameters =
         [
             new("every", "string", "Interval: a number with ms, s, m, h or d.", "10m"),
-            new("cron", "string", "Or a cron expression with five or six fields.", "0 9 * * MON-FRI"),
-            new("timeZone", "string", "IANA name of the zone that cron is read in. Default UTC.", "Europe/Berlin"),
-            new("startAt", "string", "No time before this.", "2026-01-31T12:00:00Z"),
+            new("cron", "string", "Alternative to an interval: a cron expression with five or six fields.", "0 9 * * MON-FRI"),
+            new("timeZone", "string", "IANA name of the time zone for the cron expression. Default UTC.", "Europe/Berlin"),
+            new("startAt", "string", "Earliest time of a run.", "2026-01-31T12:00:00Z"),
             Count,
         ],
     };
@@ -68,25 +69,25 @@ internal sealed record ScheduleAnswer
 
     public required string Name { get; init; }
 
-    [Description("Where its messages go.")]
+    [Description("The partition that receives the messages.")]
     public required int Partition { get; init; }
 
-    [Description("With an interval.")]
+    [Description("Present for an interval schedule.")]
     public long? EveryMs { get; init; }
 
-    [Description("With a cron expression.")]
+    [Description("Present for a cron schedule.")]
     public string? Cron { get; init; }
 
-    [Description("That cron is read in.")]
+    [Description("Time zone of the cron expression.")]
     public string? TimeZone { get; init; }
 
-    [Description("Milliseconds since 1970; absent: it began when it was made.")]
+    [Description("Milliseconds since 1970. Absent if the schedule started when it was created.")]
     public long? StartAt { get; init; }
 
     [Description("When the next message is due, milliseconds since 1970.")]
     public required long NextRun { get; init; }
 
-    [Description("Who made it: a user, or an address while nobody is asked who they are. Null when that is not known.")]
+    [Description("The user who created the schedule, or the client address if authentication is disabled. Null if unknown.")]
     public string? Producer { get; init; }
 
     [Description("Absent in lists.")]
@@ -98,13 +99,13 @@ internal sealed record ScheduledContent
 {
     public string? Key { get; init; }
 
-    [Description("Instead of key when its bytes are not UTF-8.")]
+    [Description("Replaces key if the key is not valid UTF-8.")]
     public string? KeyBase64 { get; init; }
 
     [Description("Null for a tombstone.")]
     public string? Value { get; init; }
 
-    [Description("Instead of value when its bytes are not UTF-8.")]
+    [Description("Replaces value if the value is not valid UTF-8.")]
     public string? ValueBase64 { get; init; }
 
     public required IReadOnlyDictionary<string, JsonElement> Headers { get; init; }

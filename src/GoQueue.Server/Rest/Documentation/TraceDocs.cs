@@ -18,38 +18,43 @@ internal static class TraceDocs
 
     private const string AnswerExample = $$"""{"messages":[{{MessageExample}}],"silentNodes":[]}""";
 
-    private static readonly Parameter Limit = new("limit", "integer", $"Messages at most, 1 to {TraceSearch.MaxLimit}. Default {TraceAdmin.DefaultLimit}.", "20");
+    private static readonly Parameter Limit = new("limit", "integer", $"Maximum messages, 1 to {TraceSearch.MaxLimit}. Default {TraceAdmin.DefaultLimit}.", "20");
 
     public static readonly EndpointDoc List = new(
-        "List the newest messages that were recorded", "With all that happened to them. The topic's setting tracing says what is recorded; what fails always is.", Traces,
+        "List the latest traced messages",
+            "Includes all trace events of each message. The topic setting tracing selects the messages to trace; failures are "
+            + "always traced.", Traces,
         [new(200, typeof(V1.TracesSearchResponse), AnswerExample), Fails(400), Fails(503)])
     {
         Parameters = [Limit],
     };
 
     public static readonly EndpointDoc Get = new(
-        "Get the messages of a trace", "By the trace id of their traceparent, or by the traceId of an answer. An empty list when nothing was recorded or is kept.", Traces,
+        "Get the messages of a trace",
+            "Use the trace id from a traceparent or the traceId from a response. Returns an empty list if no events were "
+            + "recorded or retained.", Traces,
         [new(200, typeof(V1.TracesGetResponse), AnswerExample), Fails(400), Fails(503)]);
 
     public static readonly EndpointDoc Search = new(
-        "Search recorded messages", "Everything that is given has to hold. The newest first.", Traces, [new(200, typeof(V1.TracesSearchResponse), AnswerExample), Fails(400), Fails(404), Fails(503)])
+        "Search traced messages",
+            "Returns the messages that match all filters, newest first.", Traces, [new(200, typeof(V1.TracesSearchResponse), AnswerExample), Fails(400), Fails(404), Fails(503)])
     {
         Parameters =
         [
-            new("topic", "string", "Something happened in this topic.", "orders"),
-            new("partition", "integer", "And in this partition.", "2"),
-            new("offset", "integer", "With topic and partition: this message.", "41"),
-            new("key", "string", "Key of the message, whole.", "customer-17"),
-            new("from", "string", "Something happened then or later; milliseconds since 1970 or RFC 3339.", "2026-01-01T00:00:00Z"),
-            new("to", "string", "Something happened before.", "2026-01-02T00:00:00Z"),
+            new("topic", "string", "Only messages with an event in this topic.", "orders"),
+            new("partition", "integer", "Only messages with an event in this partition of the topic.", "2"),
+            new("offset", "integer", "Only the message at this offset. Requires topic and partition.", "41"),
+            new("key", "string", "Exact key of the message.", "customer-17"),
+            new("from", "string", "Only messages with an event at or after this time: milliseconds since 1970 or RFC 3339.", "2026-01-01T00:00:00Z"),
+            new("to", "string", "Only messages with an event before this time.", "2026-01-02T00:00:00Z"),
             new("status", "string", "waiting, scheduled, in-work, retrying, acked, cancelled, dead-lettered or discarded.", "dead-lettered"),
-            new("minDuration", "string", "From the first recorded step to the last; a number with ms, s, m, h or d.", "500ms"),
+            new("minDuration", "string", "Time from the first trace event to the last: a number with ms, s, m, h or d.", "500ms"),
             Limit,
         ],
     };
 
     public static readonly EndpointDoc Stats = new(
-        "What each node has recorded", "And what it dropped, since it began.", Traces,
+        "Get tracing statistics", "Returns the trace events that each node has recorded and dropped since it started.", Traces,
         [new(200, typeof(V1.TracesDescribeResponse), """{"nodes":[{"node":"n1","isKnown":true,"bytes":81920,"maxBytes":134217728,"recorded":412,"dropped":0,"oldestMs":1767225600000}]}"""), Fails(503)]);
 
     private static Returns Fails(int status) => new(status, typeof(ProblemAnswer));

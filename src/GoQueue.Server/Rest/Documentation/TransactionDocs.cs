@@ -14,7 +14,8 @@ internal static class TransactionDocs
 
     public static readonly EndpointDoc Begin = new(
         "Begin a transaction",
-        "The three values of the answer name it in every later call. An open transaction of the same id is aborted, and who had the id before is refused from now on.",
+        "The three values in the response identify the transaction in later calls. An open transaction with the same transactional "
+            + "id is aborted, and its producer is fenced.",
         Transactions,
         [new(200, typeof(V1.Transaction), $$"""{{{Named}}}"""), Fails(400), Fails(503)])
     {
@@ -23,7 +24,8 @@ internal static class TransactionDocs
 
     public static readonly EndpointDoc Publish = new(
         "Publish a message in a transaction",
-        "Readers see it when the transaction is committed, and never when it is aborted. Takes every field of a message, delays too. Sent again with the same messageId, or the same header Idempotency-Key, it is in the transaction once.",
+        "Consumers see the message when the transaction commits, and never if it aborts. All message fields are supported, "
+            + "including delays. A retry with the same messageId or Idempotency-Key header is deduplicated within the transaction.",
         Transactions,
         [
             new(200, typeof(PublishAnswer), """{"topic":"orders","partition":2,"offset":41,"timestamp":1767225600000,"durability":{"acks":"all","replicas":3,"flushed":true}}"""),
@@ -33,17 +35,18 @@ internal static class TransactionDocs
         Body = new Takes(typeof(TransactionPublishBody), $$"""{{{Named}},"topic":"orders","key":"customer-17","value":"first"}"""),
     };
 
-    public static readonly EndpointDoc Ack = Settles("Acknowledge messages in a transaction", "They are done when the transaction is committed.", typeof(TransactionAckBody));
+    public static readonly EndpointDoc Ack = Settles("Acknowledge messages in a transaction",
+        "The acknowledgements take effect when the transaction commits.", typeof(TransactionAckBody));
 
     public static readonly EndpointDoc Nack = Settles(
-        "Return messages in a transaction", "They have failed, and are delivered again later, when the transaction is committed; too many failures make them dead letters.", typeof(TransactionNackBody), ",\"delayMs\":5000");
+        "Negatively acknowledge (nack) messages in a transaction", "When the transaction commits, the deliveries count as failed and the messages are redelivered later. Messages that fail too often are dead-lettered.", typeof(TransactionNackBody), ",\"delayMs\":5000");
 
     public static readonly EndpointDoc Reject = Settles(
-        "Give messages up in a transaction", "They become dead letters when the transaction is committed.", typeof(TransactionRejectBody), ",\"reason\":\"no such customer\"");
+        "Reject messages in a transaction", "The messages are dead-lettered when the transaction commits.", typeof(TransactionRejectBody), ",\"reason\":\"no such customer\"");
 
     public static readonly EndpointDoc Offsets = new(
         "Commit offsets in a transaction",
-        "The group goes on there when the transaction is committed.",
+        "The offsets take effect when the transaction commits.",
         Transactions,
         [new(200, typeof(V1.GroupsCommitResponse), "{}"), Fails(400), Fails(404), Fails(409), Fails(416), Fails(503)])
     {
@@ -51,39 +54,42 @@ internal static class TransactionDocs
     };
 
     public static readonly EndpointDoc AddPartition = new(
-        "Name partitions of a transaction",
-        "The first write does so by itself; naming them before saves it a moment.",
+        "Add partitions to a transaction",
+        "Optional: the first write adds its partition automatically. Adding partitions in advance reduces the latency of that write.",
         Transactions,
         [new(200, typeof(V1.TransactionsAddPartitionsResponse), "{}"), Fails(400), Fails(404), Fails(409), Fails(503)])
     {
         Body = new Takes(typeof(AddPartitionBody), $$"""{{{Named}},"topic":"orders","partition":2}"""),
     };
 
-    public static readonly EndpointDoc Commit = Ends("Commit a transaction", "Everything in it takes effect. Decided for good when it is answered.", "committed");
+    public static readonly EndpointDoc Commit = Ends("Commit a transaction", "All operations of the transaction take effect atomically. After a successful response, the commit is final.", "committed");
 
-    public static readonly EndpointDoc Abort = Ends("Abort a transaction", "Nothing in it takes effect.", "aborted");
+    public static readonly EndpointDoc Abort = Ends("Abort a transaction", "No operation of the transaction takes effect.", "aborted");
 
     public static readonly EndpointDoc List = new(
-        "List open transactions", "The oldest first.", Transactions, [new(200, typeof(V1.TransactionsListResponse), $$"""{"transactions":[{{Open}}]}"""), Fails(503)]);
+        "List open transactions", "Returns the transactions, oldest first.", Transactions, [new(200, typeof(V1.TransactionsListResponse), $$"""{"transactions":[{{Open}}]}"""), Fails(503)]);
 
     public static readonly EndpointDoc Stats = new(
-        "Count transactions", "In the whole cluster.", Transactions, [new(200, typeof(V1.TransactionsGetStatsResponse), """{"open":3,"ending":0,"oldestAgeMs":1200,"transactionalIds":40}"""), Fails(503)]);
+        "Count transactions", "Counts the transactions in the whole cluster.", Transactions, [new(200, typeof(V1.TransactionsGetStatsResponse), """{"open":3,"ending":0,"oldestAgeMs":1200,"transactionalIds":40}"""), Fails(503)]);
 
     public static readonly EndpointDoc Describe = new(
         "Get a transactional id",
-        "With the partitions of its open transaction, how far their messages can be read, and how many wait behind that.",
+        "Includes the partitions of its open transaction, with the last stable offset of each and the number of messages blocked "
+            + "after that offset.",
         Transactions,
         [new(200, typeof(V1.TransactionDescription), Open), Fails(404), Fails(503)]);
 
     public static readonly EndpointDoc Cancel = new(
-        "Abort somebody's transaction", "For operators. Its client is told with the next call.", Transactions, [new(204, null), Fails(400), Fails(404), Fails(409), Fails(412), Fails(503)])
+        "Force-abort a transaction",
+            "For operators. The transaction's client receives an error on its next call.", Transactions, [new(204, null), Fails(400), Fails(404), Fails(409), Fails(412), Fails(503)])
     {
-        Parameters = [new("epoch", "integer", "Only the transaction of this epoch, not one that was begun since (412).", "5")],
+        Parameters = [new("epoch", "integer", "Abort only the transaction with this epoch. Fails (412) if a newer transaction has begun.", "5")],
     };
 
     public static readonly EndpointDoc InitProducer = new(
-        "Get the identity of a producer",
-        "With a transactionalId, that of its next transaction, which begins with the first write. Without one, an identity by which repeated publishes are recognised.",
+        "Initialize a producer",
+        "With a transactionalId, returns the identity of its next transaction, which begins with the first write. Without one, "
+            + "returns an idempotent producer identity for deduplicating retried publishes.",
         Transactions,
         [new(200, typeof(V1.Transaction), $$"""{{{Named}}}"""), Fails(400), Fails(503)])
     {
@@ -91,8 +97,9 @@ internal static class TransactionDocs
     };
 
     public static readonly EndpointDoc Heartbeat = new(
-        "Say that a producer lives",
-        "Every heartbeatMs. Once it has said so, its open transaction is aborted when it falls silent for 30 s; who says nothing has until the time-out.",
+        "Send a producer heartbeat",
+        "Send one every heartbeatMs. After the first heartbeat, the broker aborts the producer's open transaction if heartbeats "
+            + "stop for 30 s. For a producer that sends no heartbeats, only the transaction timeout applies.",
         Transactions,
         [new(200, typeof(V1.TransactionsHeartbeatResponse), """{"producerId":17,"epoch":3,"heartbeatMs":3000,"state":"ongoing"}"""), Fails(400), Fails(409), Fails(503)])
     {
@@ -101,7 +108,7 @@ internal static class TransactionDocs
 
     private static EndpointDoc Settles(string summary, string description, Type body, string more = "") => new(
         summary,
-        description + " Until it is ended they stay leased, and when it is aborted they are delivered again as if nothing had been said. 207 when some receipts hold and some do not.",
+        description + " The messages stay leased until the transaction ends. If it aborts, they are redelivered as if this call had not been made. Returns 207 if only some of the receipts are valid.",
         Transactions,
         [new(200, typeof(SettleAnswer)), new(207, typeof(SettleAnswer)), Fails(400), Fails(404), Fails(409), Fails(503)])
     {
@@ -110,7 +117,7 @@ internal static class TransactionDocs
 
     private static EndpointDoc Ends(string summary, string description, string state) => new(
         summary,
-        description + " Repeating it is answered like the first time; the other end, and every use after it, is TRANSACTION_ENDED (409).",
+        description + " The call is idempotent. The opposite outcome, and any later use of the transaction, fails with TRANSACTION_ENDED (409).",
         Transactions,
         [new(200, typeof(EndedAnswer), $$"""{{{Named}},"state":"{{state}}"}"""), Fails(400), Fails(404), Fails(409), Fails(503)])
     {

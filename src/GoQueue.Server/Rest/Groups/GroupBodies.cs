@@ -7,16 +7,18 @@ namespace GoQueue.Server.Rest.Groups;
 /// <summary>Body of POST /v1/groups/{group}/poll.</summary>
 internal sealed record PollBody
 {
-    [Description("What to read; * stands for any characters, for topics that are created later too. The first poll makes a shared group. A member that has joined names no topic: its assignment says what it reads.")]
+    [Description(
+        "Topic to consume. * matches any characters, including in topics that are created later. The first poll creates a shared "
+        + "group. A group member specifies no topic, because it consumes its assignment.")]
     public string? Topic { get; init; }
 
-    [Description("Instead of topic: several.")]
+    [Description("Alternative to topic: several topics.")]
     public IReadOnlyList<string>? Topics { get; init; }
 
-    [Description("Messages at most, 1 to 10000. Default 10.")]
+    [Description("Maximum messages, 1 to 10000. Default 10.")]
     public int? Max { get; init; }
 
-    [Description("Bytes of stored batches at most, beyond the first message; 1 to 33554432. Default 1048576.")]
+    [Description("Maximum bytes of stored batches after the first message, 1 to 33554432. Default 1048576.")]
     public int? MaxBytes { get; init; }
 
     [Description("How long to wait for the first message, up to 30000. Default 0.")]
@@ -25,32 +27,38 @@ internal sealed record PollBody
     [Description("How long the messages are leased, 1 to 43200000. Default: the visibilityMs of the topic.")]
     public int? VisibilityMs { get; init; }
 
-    [Description("Where a group that this poll makes begins: earliest (default) or latest.")]
+    [Description("Start position if this poll creates the group: earliest (default) or latest.")]
     public string? Start { get; init; }
 
-    [Description("Of a group that this poll makes: key (while messages of a key are worked on, later ones of that key wait) or none (default). Of an existing group the same.")]
+    [Description(
+        "Ordering if this poll creates the group: key (later messages with a key wait while earlier ones are in flight) or none "
+        + "(default). For an existing group, it must match.")]
     public string? Order { get; init; }
 
-    [Description("Name of the caller, for operators and for the bound on what one consumer has leased. Default: its address.")]
+    [Description("Consumer name, shown to operators and used for the per-consumer in-flight limit. Default: the client address.")]
     public string? Consumer { get; init; }
 
-    [Description("Of who has joined, as join said it.")]
+    [Description("Member id from the join response.")]
     public string? Member { get; init; }
 
-    [Description("With member: the newest epoch that it was told.")]
+    [Description("With member: the latest epoch that the member received.")]
     public int? Epoch { get; init; }
 
-    [Description("Of a member of an exclusive group: received of the last answer that came, empty before the first. When an answer was lost since then, what is neither committed nor acknowledged is delivered again.")]
+    [Description(
+        "For a member of an exclusive group: the received value from the last response, or empty before the first. If a response was "
+        + "lost since then, messages that are neither committed nor acknowledged are redelivered.")]
     public string? Received { get; init; }
 
-    [Description("Of a member of an exclusive group that keeps no received: what it polled and has neither committed nor acknowledged is delivered again. To be sent when the last poll brought no answer; who commits before each poll can always send it.")]
+    [Description(
+        "For a member of an exclusive group that does not track received: redelivers the polled messages that are neither committed "
+        + "nor acknowledged. Set it if the last poll got no response. A consumer that commits before each poll can always set it.")]
     public bool? Resume { get; init; }
 }
 
 /// <summary>Body of POST /v1/groups/{group}/ack.</summary>
 internal record AckBody
 {
-    [Description("As the poll gave them, 1 to 10000: of messages, of ranges, or both.")]
+    [Description("1 to 10000 receipts from poll responses, for messages, ranges, or both.")]
     [JsonRequired]
     public required IReadOnlyList<string> Receipts { get; init; }
 }
@@ -58,28 +66,30 @@ internal record AckBody
 /// <summary>Body of POST /v1/groups/{group}/nack.</summary>
 internal sealed record NackBody : AckBody
 {
-    [Description("Until the next delivery, 0 to 43200000. Default: the backoff of the topic.")]
+    [Description("Delay before redelivery, 0 to 43200000. Default: the topic's retry backoff.")]
     public int? DelayMs { get; init; }
 
-    [Description("Instead of delayMs: the time of the next delivery, at most 12 hours ahead; milliseconds since 1970 or RFC 3339. One that has passed delivers at once.")]
+    [Description(
+        "Alternative to delayMs: the time of redelivery, at most 12 hours ahead, in milliseconds since 1970 or RFC 3339. A time in the "
+        + "past redelivers immediately.")]
     [JsonConverter(typeof(TextOrNumber))]
     public string? DeliverAt { get; init; }
 
-    [Description("Kept with the dead letter; at most 1000 characters of it.")]
+    [Description("Stored with the dead-lettered message, truncated to 1000 characters.")]
     public string? Reason { get; init; }
 }
 
 /// <summary>Body of POST /v1/groups/{group}/reject.</summary>
 internal sealed record RejectBody : AckBody
 {
-    [Description("Kept with the dead letter; at most 1000 characters of it.")]
+    [Description("Stored with the dead-lettered message, truncated to 1000 characters.")]
     public string? Reason { get; init; }
 }
 
 /// <summary>Body of POST /v1/groups/{group}/visibility.</summary>
 internal sealed record VisibilityBody : AckBody
 {
-    [Description("The lease from now on, up to 43200000; 0 gives the messages back at once.")]
+    [Description("Remaining duration of the lease, up to 43200000. 0 releases the messages immediately.")]
     [JsonRequired]
     public required int VisibilityMs { get; init; }
 }
@@ -87,29 +97,36 @@ internal sealed record VisibilityBody : AckBody
 /// <summary>Body of POST /v1/groups/{group}/join.</summary>
 internal sealed record JoinBody
 {
-    [Description("What to read; * stands for any characters, for topics that are created later too.")]
+    [Description("Topics to consume. * matches any characters, including in topics that are created later.")]
     [JsonRequired]
     public required IReadOnlyList<string> Topics { get; init; }
 
-    [Description("exclusive (default: a partition belongs to one member) or shared (everybody leases from every partition); of an existing group the same.")]
+    [Description(
+        "exclusive (default; each partition is assigned to one member) or shared (every consumer leases from every partition). For an "
+        + "existing group, it must match.")]
     public string? Type { get; init; }
 
-    [Description("Without a heartbeat for so long the member is out; 1000 to 1800000. Default 30000.")]
+    [Description("The member is evicted after this time without a heartbeat, 1000 to 1800000. Default 30000.")]
     public int? SessionTimeoutMs { get; init; }
 
-    [Description("Of a static member, which gets its partitions back when it returns in time.")]
+    [Description("Id of a static member, which keeps its partitions if it rejoins within the session timeout.")]
     public string? InstanceId { get; init; }
 
-    [Description("Drawn by you for this member, such as a UUID. A request that is repeated with it, because its answer was lost, is answered with the same member.")]
+    [Description(
+        "A unique id that the client generates for this member, such as a UUID. A retry with the same id returns the same member.")]
     public string? JoinId { get; init; }
 
-    [Description("Of a new group: sticky (default), range, round-robin, or single: one member reads everything, the others stand by. Of an existing group single only if it is.")]
+    [Description(
+        "Assignor for a new group: sticky (default), range, round-robin, or single (one active consumer; the others are standbys). For "
+        + "an existing group, single is allowed only if the group uses it.")]
     public string? Assignor { get; init; }
 
-    [Description("Of a new group: key (while messages of a key are worked on, later ones of that key wait) or none (default). Of an existing group the same.")]
+    [Description(
+        "Ordering for a new group: key (later messages with a key wait while earlier ones are in flight) or none (default). For an "
+        + "existing group, it must match.")]
     public string? Order { get; init; }
 
-    [Description("Of a new group: earliest (default) or latest.")]
+    [Description("Start position for a new group: earliest (default) or latest.")]
     public string? Start { get; init; }
 }
 
@@ -119,14 +136,16 @@ internal sealed record HeartbeatBody
     [JsonRequired]
     public required string Member { get; init; }
 
-    [Description("The newest that the member was told.")]
+    [Description("The latest epoch that the member received.")]
     [JsonRequired]
     public required int Epoch { get; init; }
 
-    [Description("What the member reads now: a partition that is not named any more is given back. Absent: as before.")]
+    [Description(
+        "The partitions that the member currently reads. Omitting a partition releases it. If the field is absent, the set is "
+        + "unchanged.")]
     public IReadOnlyList<PartitionBody>? Owned { get; init; }
 
-    [Description("How long the answer may wait for the assignment to become another than owned; at most the heartbeat interval counts. Default 0.")]
+    [Description("How long to wait for an assignment that differs from owned, capped at the heartbeat interval. Default 0.")]
     public int? WaitMs { get; init; }
 }
 
@@ -150,13 +169,13 @@ internal sealed record LeaveBody
 /// <summary>Body of POST /v1/groups/{group}/commit.</summary>
 internal sealed record CommitBody
 {
-    [Description("Absent: from outside, which is refused while the group has members.")]
+    [Description("If absent, the commit comes from outside the group and fails while the group has members.")]
     public string? Member { get; init; }
 
-    [Description("With member: the newest epoch that it was told.")]
+    [Description("With member: the latest epoch that the member received.")]
     public int? Epoch { get; init; }
 
-    [Description("Without member, of the group that is made when there is none: exclusive (the default) or shared.")]
+    [Description("Without member: the type of the group if this commit creates it, exclusive (the default) or shared.")]
     public string? Type { get; init; }
 
     [JsonRequired]
@@ -172,11 +191,13 @@ internal readonly record struct CommittedBody
     [JsonRequired]
     public required int Partition { get; init; }
 
-    [Description("The next one to read: everything before it is done.")]
+    [Description("The next offset to read. All earlier messages count as processed.")]
     [JsonRequired]
     public required long Offset { get; init; }
 
-    [Description("The id of the topic that was read: if that was deleted there is nothing to commit, and one made again begins at its start.")]
+    [Description(
+        "Id of the topic that was read. If that topic was deleted, nothing is committed, and a re-created topic is consumed from its "
+        + "start.")]
     public string? TopicId { get; init; }
 }
 
@@ -186,21 +207,23 @@ internal sealed record ResetOffsetsBody
     [JsonRequired]
     public required string Topic { get; init; }
 
-    [Description("Only this one. Default: all.")]
+    [Description("Only this partition. Default: all partitions.")]
     public int? Partition { get; init; }
 
     [Description("earliest, latest, or an offset.")]
     [JsonConverter(typeof(TextOrNumber))]
     public string? To { get; init; }
 
-    [Description("The first message at or after it: milliseconds since 1970 or RFC 3339.")]
+    [Description("Reset to the first message at or after this time: milliseconds since 1970 or RFC 3339.")]
     [JsonConverter(typeof(TextOrNumber))]
     public string? Time { get; init; }
 
-    [Description("Only say what would change.")]
+    [Description("Return the changes without applying them.")]
     public bool? DryRun { get; init; }
 
-    [Description("Instead of to and time: the partitions that a dry run answered, done as they were shown. PRECONDITION_FAILED (412), and nothing moves, when the group stands elsewhere by now. The group may be in use, and is paused meanwhile.")]
+    [Description(
+        "Replaces the fields to and time: the partitions from a dry run, applied exactly as shown. Fails with PRECONDITION_FAILED (412) "
+        + "without changes if the committed offsets have moved since. The group may be in use; it is paused during the reset.")]
     public IReadOnlyList<PlannedPosition>? Planned { get; init; }
 }
 
@@ -210,7 +233,7 @@ internal sealed record PlannedPosition
     [JsonRequired]
     public required int Partition { get; init; }
 
-    [Description("Null: the group had no position there.")]
+    [Description("Null if the group had no committed offset in the partition.")]
     public long? From { get; init; }
 
     [JsonRequired]
@@ -220,6 +243,6 @@ internal sealed record PlannedPosition
 /// <summary>Body of POST /v1/groups/{group}/pause.</summary>
 internal sealed record PauseBody
 {
-    [Description("true: deliver again.")]
+    [Description("true resumes delivery.")]
     public bool? Resume { get; init; }
 }

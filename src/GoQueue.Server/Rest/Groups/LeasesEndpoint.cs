@@ -52,7 +52,7 @@ internal sealed class LeasesEndpoint(RestContext rest, BrokerPorts broker)
 /// <summary>Answer of GET /v1/groups/{group}/leases.</summary>
 internal sealed record LeasesAnswer
 {
-    [Description("The first thousand or so of each partition.")]
+    [Description("About the first 1000 of each partition.")]
     public required IReadOnlyList<LeaseAnswer> Leases { get; init; }
 }
 
@@ -63,7 +63,7 @@ internal sealed record LeaseAnswer
 
     public required int Partition { get; init; }
 
-    [Description("Of the first message.")]
+    [Description("Offset of the first message.")]
     public required long Offset { get; init; }
 
     public required long Messages { get; init; }
@@ -73,9 +73,11 @@ internal sealed record LeaseAnswer
     [Description("1 for the first delivery.")]
     public required int Attempt { get; init; }
 
-    [Description("Until they go to somebody else; absent for as long as the consumer has the partition.")]
+    [Description("Time until the lease expires. Absent if the lease lasts as long as the consumer owns the partition.")]
     public long? MsLeft { get; init; }
 
-    [Description("As their consumer has it, for who may consume with the group: POST .../visibility with 0 gives them to somebody else.")]
+    [Description(
+        "The consumer's receipt, shown to callers that may consume with the group. POST .../visibility with 0 releases the messages "
+        + "for redelivery.")]
     public string? Receipt { get; init; }
 }

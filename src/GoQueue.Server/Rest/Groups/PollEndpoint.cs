@@ -53,17 +53,17 @@ internal sealed class PollEndpoint(RestContext rest, MessageLeasing leasing, Lon
         GroupOrder? order = EnumText.Read<GroupOrder>("order", body.Order, wrong);
         if (body.Topic is not null && body.Topics is not null)
         {
-            wrong.Add("topic and topics exclude each other");
+            wrong.Add("topic and topics are mutually exclusive");
         }
 
         if (body.Member is null != body.Epoch is null)
         {
-            wrong.Add("member and epoch belong together");
+            wrong.Add("member and epoch must be specified together");
         }
 
         if (body.Member is null && (body.Resume == true || body.Received is not null))
         {
-            wrong.Add("received and resume are for who has joined: everybody else gets messages again when their lease is over");
+            wrong.Add("received and resume apply only to group members; other consumers get a redelivery when a lease expires");
         }
 
         ReceivedDeliveries? received = null;

@@ -68,13 +68,13 @@ internal sealed record TopicReliability
 {
     public required string Topic { get; init; }
 
-    [Description("Messages that wait for a group, summed over the groups.")]
+    [Description("Messages waiting for delivery, summed over all groups.")]
     public required long Ready { get; init; }
 
     [Description("Messages that are leased.")]
     public required long InFlight { get; init; }
 
-    [Description("Dead letters that were not sent again.")]
+    [Description("Dead-lettered messages that have not been redriven.")]
     public required long DeadLetters { get; init; }
 
     public required IReadOnlyList<GroupReliability> Groups { get; init; }

@@ -13,6 +13,8 @@ internal static class ResetTargets
         ("latest", null) => new ResetTarget.Latest(),
         ({ } to, null) when long.TryParse(to, NumberStyles.None, CultureInfo.InvariantCulture, out long offset) => new ResetTarget.ToOffset(new Offset(offset)),
         (null, { } time) when QueryReader.TryReadTime(time, out UnixMillis instant) => new ResetTarget.ToTime(instant),
-        _ => new Error(ErrorCode.InvalidArgument, "one of to (earliest, latest or an offset) and time (milliseconds since 1970-01-01T00:00:00Z, or an instant such as 2026-01-31T12:00:00Z) is needed"),
+        _ => new Error(ErrorCode.InvalidArgument,
+            "specify either to (earliest, latest or an offset) or time (milliseconds since 1970-01-01T00:00:00Z, or an instant such as "
+            + "2026-01-31T12:00:00Z)"),
     };
 }

@@ -18,7 +18,7 @@ internal static class BodyMistake
 
         Utf8JsonReader reader = new(body, StrictJson.ReaderOptions);
         reader.Read();
-        return Find(ref reader, type, string.Empty) ?? "the body does not have the form that is expected here";
+        return Find(ref reader, type, string.Empty) ?? "the body does not have the expected structure";
     }
 
     /// <summary>Null when nothing is found; then the reader stands at the end of the value.</summary>
@@ -44,13 +44,13 @@ internal static class BodyMistake
             string inside = place.Length == 0 ? name : $"{place}.{name}";
             if (type.Properties.FirstOrDefault(field => field.Name == name) is not { } field)
             {
-                string hint = NearestName.Of(name, known) is { } nearest ? $"did you mean {nearest}?" : $"known are {string.Join(", ", known)}";
-                return $"there is no field '{StrictJson.Shorten(inside)}'; {hint}";
+                string hint = NearestName.Of(name, known) is { } nearest ? $"did you mean {nearest}?" : $"the valid fields are {string.Join(", ", known)}";
+                return $"unknown field '{StrictJson.Shorten(inside)}'; {hint}";
             }
 
             if (!seen.Add(name))
             {
-                return $"{inside} is there twice";
+                return $"{inside} appears twice";
             }
 
             reader.Read();
@@ -66,7 +66,7 @@ internal static class BodyMistake
         }
 
         return type.Properties.FirstOrDefault(field => field.IsRequired && !seen.Contains(field.Name)) is { } missing
-            ? $"{(place.Length == 0 ? "the body" : place)} has no field {missing.Name}, which is needed"
+            ? $"{(place.Length == 0 ? "the body" : place)} lacks the required field {missing.Name}"
             : null;
     }
 
@@ -109,7 +109,7 @@ internal static class BodyMistake
 
         if (type == typeof(int) || type == typeof(long))
         {
-            return isNumber && (type == typeof(int) ? reader.TryGetInt32(out _) : reader.TryGetInt64(out _)) ? null : Wrong(place, "a whole number of that size");
+            return isNumber && (type == typeof(int) ? reader.TryGetInt32(out _) : reader.TryGetInt64(out _)) ? null : Wrong(place, "an integer in the allowed range");
         }
 
         reader.Skip();

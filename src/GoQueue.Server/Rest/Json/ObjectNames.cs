@@ -66,7 +66,8 @@ internal sealed class ObjectNames
     }
 
     private static RequestRefusedException Repeated(ref Utf8JsonReader reader) =>
-        RequestRefusedException.Malformed($"the key '{StrictJson.Shorten(reader.GetString()!)}' stands twice in one object (byte {reader.TokenStartIndex})");
+        RequestRefusedException.Malformed(
+            $"the key '{StrictJson.Shorten(reader.GetString()!)}' appears twice in one object (byte {reader.TokenStartIndex})");
 
     private struct Frame
     {

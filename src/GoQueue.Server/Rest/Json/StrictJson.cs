@@ -29,7 +29,7 @@ internal static class StrictJson
     {
         if (reader.Read())
         {
-            throw RequestRefusedException.Malformed("something follows the JSON value");
+            throw RequestRefusedException.Malformed("unexpected data follows the JSON value");
         }
     }
 
@@ -197,5 +197,5 @@ internal static class StrictJson
     }
 
     private static RequestRefusedException Lone(ref Utf8JsonReader reader) =>
-        RequestRefusedException.Malformed($"the string at byte {reader.TokenStartIndex} has half of a surrogate pair");
+        RequestRefusedException.Malformed($"the string at byte {reader.TokenStartIndex} contains an unpaired surrogate");
 }

@@ -32,7 +32,9 @@ internal static class DelayedIds
         if (topic.Settings.DeduplicationWindowMillis == 0)
         {
             throw new RequestRefusedException(
-                ErrorCode.InvalidArgument, $"a repeat of a delayed message is not recognised in topic {topic.Name}, which has no deduplication window: set its deduplicationWindow, or leave out producer and number");
+                ErrorCode.InvalidArgument,
+                    $"topic {topic.Name} has no deduplication window, so a retried delayed message cannot be deduplicated: set its "
+                    + "deduplicationWindow, or omit producer and number");
         }
 
         Span<byte> id = stackalloc byte[1 + sizeof(long) + sizeof(short) + sizeof(int)];

@@ -29,7 +29,7 @@ internal static class DeliveryTimes
 
         time = isLeap ? new UnixMillis((time.Value / 1000 + 1) * 1000) : time;
         int clock = text.IndexOf('T', StringComparison.OrdinalIgnoreCase);
-        return time > Latest ? "is behind the year 9999"
+        return time > Latest ? "is after the year 9999"
             : isNumber || text.AsSpan(clock + 1).IndexOfAny("Zz+-") >= 0 ? null
             : $"is a local time without a zone: end it with Z for UTC, or with an offset such as +01:00";
     }

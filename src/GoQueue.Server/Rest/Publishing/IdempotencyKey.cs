@@ -21,7 +21,7 @@ internal static class IdempotencyKey
 
         string key = values.ToString().Trim();
         key = key.Length > 1 && key[0] == '"' && key[^1] == '"' ? key[1..^1] : key;
-        return values.Count > 1 ? new Error(ErrorCode.InvalidArgument, $"{Name} is given {values.Count} times: once is enough")
+        return values.Count > 1 ? new Error(ErrorCode.InvalidArgument, $"{Name} is specified {values.Count} times: specify it only once")
             : RecordId.Check(key, out _) is { } bad ? bad with { Detail = $"{Name}: {bad.Detail}" }
             : key;
     }
@@ -34,12 +34,14 @@ internal static class IdempotencyKey
         string id = index is null ? key : $"{key}/{index}";
         if (RecordId.Check(id, out byte[] bytes) is { } bad)
         {
-            throw new RequestRefusedException(bad.Code, $"{Name}, with the place of the message behind it: {bad.Detail}");
+            throw new RequestRefusedException(bad.Code, $"{Name}, with the index of the message appended: {bad.Detail}");
         }
 
         if (message.Id is { } own && !own.Of(body, arena).SequenceEqual(bytes))
         {
-            throw new RequestRefusedException(ErrorCode.InvalidArgument, $"{Name} gives the message the id '{id}', and its messageId is '{Encoding.UTF8.GetString(own.Of(body, arena))}': leave one of them out");
+            throw new RequestRefusedException(ErrorCode.InvalidArgument,
+                $"{Name} gives the message the id '{id}', but its messageId is '{Encoding.UTF8.GetString(own.Of(body, arena))}': omit "
+                + "one of them");
         }
 
         bytes.CopyTo(arena.Reserve(bytes.Length));

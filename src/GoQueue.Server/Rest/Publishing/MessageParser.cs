@@ -54,7 +54,7 @@ internal sealed class MessageParser : IDisposable
 
         if (message.ScheduleKey is not null && message.Delivery is null)
         {
-            throw RequestRefusedException.Malformed("scheduleKey is for a message that waits: give it a delay or deliverAt too");
+            throw RequestRefusedException.Malformed("scheduleKey applies only to delayed messages: also specify delay or deliverAt");
         }
 
         return (seen & ValueBit) != 0
@@ -149,7 +149,8 @@ internal sealed class MessageParser : IDisposable
         else
         {
             throw RequestRefusedException.Malformed(
-                $"the message has a field '{NameOf(ref reader)}', which is not known; it may have key, keyBase64, value, valueBase64, headers, partition, priority, fairnessKey, messageId, delay, delayMs, deliverAt, scheduleKey");
+                $"the message has an unknown field '{NameOf(ref reader)}'; the valid fields are key, keyBase64, value, "
+                    + "valueBase64, headers, partition, priority, fairnessKey, messageId, delay, delayMs, deliverAt, scheduleKey");
         }
     }
 
@@ -167,7 +168,8 @@ internal sealed class MessageParser : IDisposable
             string name = NameOf(ref reader);
             if (!headerNames.Add(name))
             {
-                throw RequestRefusedException.Malformed($"header '{StrictJson.Shorten(name)}' stands twice; give its values as an array");
+                throw RequestRefusedException.Malformed(
+                    $"header '{StrictJson.Shorten(name)}' appears twice; specify its values as an array");
             }
 
             reader.Read();
@@ -214,13 +216,13 @@ internal sealed class MessageParser : IDisposable
         StrictJson.CheckEscapes(ref reader);
         if (reader.TokenType != JsonTokenType.PropertyName || !reader.ValueTextEquals("$base64"u8))
         {
-            throw RequestRefusedException.Malformed($"header '{StrictJson.Shorten(name)}' is an object without the one key $base64");
+            throw RequestRefusedException.Malformed($"header '{StrictJson.Shorten(name)}' is an object, so its only key must be $base64");
         }
 
         reader.Read();
         byte[] value = StrictJson.Base64Bytes(ref reader, Arena, "$base64").Of(body, Arena).ToArray();
         reader.Read();
-        StrictJson.Expect(ref reader, JsonTokenType.EndObject, $"what follows $base64 in header '{StrictJson.Shorten(name)}'");
+        StrictJson.Expect(ref reader, JsonTokenType.EndObject, $"the $base64 value of header '{StrictJson.Shorten(name)}'");
         return value;
     }
 
@@ -260,7 +262,7 @@ internal sealed class MessageParser : IDisposable
         StrictJson.Expect(ref reader, JsonTokenType.Number, "partition");
         return reader.TryGetInt32(out int partition) && partition >= 0
             ? partition
-            : throw RequestRefusedException.Malformed("partition is not a whole number of 0 or more");
+            : throw RequestRefusedException.Malformed("partition must be an integer of 0 or more");
     }
 
     private void ReadFairnessKey(ref Utf8JsonReader reader, ReadOnlySpan<byte> body)
@@ -271,7 +273,8 @@ internal sealed class MessageParser : IDisposable
         }
 
         ReadOnlySpan<byte> text = key.Of(body, Arena);
-        headers.Add(!text.IsEmpty ? new RecordHeader(FairnessKey.HeaderName, text.ToArray()) : throw RequestRefusedException.Malformed("fairnessKey is empty: say whose message it is, or leave it out"));
+        headers.Add(!text.IsEmpty ? new RecordHeader(FairnessKey.HeaderName, text.ToArray()) : throw RequestRefusedException.Malformed(
+            "fairnessKey is empty: specify a value or omit the field"));
     }
 
     private static PriorityLane Priority(ref Utf8JsonReader reader)

@@ -103,7 +103,8 @@ internal sealed class PublishEndpoint(RestContext rest, BrokerPorts broker, Keyl
             IdHash delayedId = deliverAt is null ? IdHash.None : DelayedIds.Of(message, body, scratch.Parser.Arena, topic, publish.Producer, 0);
             return MessageAppender.TryAppend(scratch.Builder, message, scratch.Parser, body, now, topic.Settings.MaxMessageBytes)
                 ? new PreparedMessage(partition, publish.Producer is { } producer && deliverAt is null ? scratch.Builder.Build(producer.Id, producer.Epoch, 0) : scratch.Builder.Build(), deliverAt, delayedId, knownPartitions)
-                : new Error(ErrorCode.MessageTooLarge, $"the message does not fit into the {topic.Settings.MaxMessageBytes} bytes that topic {topic.Name} allows");
+                : new Error(ErrorCode.MessageTooLarge,
+                    $"the message exceeds the limit of {topic.Settings.MaxMessageBytes} bytes of topic {topic.Name}");
         }
         catch (RequestRefusedException refused)
         {

@@ -43,13 +43,13 @@ internal readonly record struct PublishQuery(Acks Acks, ProducerIdentity? Produc
         long id = -1;
         if (query.Text("producer") is { } text && (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out id) || !query.Has("number")))
         {
-            query.Refuse("producer", "what POST /v1/producers answered, along with number");
+            query.Refuse("producer", "the value from POST /v1/producers, together with number");
         }
 
         int number = query.Number("number", 0, 0, short.MaxValue);
         if (query.Has("number") && !query.Has("producer"))
         {
-            query.Refuse("number", "given along with producer");
+            query.Refuse("number", "a value together with producer");
         }
 
         publish = publish with { Acks = acks, Producer = id < 0 ? null : new ProducerIdentity(new ProducerId(id), (short)number) };

@@ -27,7 +27,8 @@ internal sealed class DeletionEndpoint(RestContext rest, MessageRemoval removal)
         bool isOffset = long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long offset);
         if (!isOffset && text != All)
         {
-            query.Refuse(Before, $"the offset of the first message that is kept, or {All} to keep none"); // also when it is absent: nobody deletes everything by leaving something out
+            query.Refuse(Before,
+                $"the offset of the first message to keep, or {All} to delete all messages"); // also when it is absent: nobody deletes everything by leaving something out
         }
 
         if (query.Error is { } refusal)

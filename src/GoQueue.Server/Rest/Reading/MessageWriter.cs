@@ -74,7 +74,9 @@ internal sealed class MessageWriter(Utf8JsonWriter json, int partition, Offset f
             using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out Error? error);
             if (error is { } damage)
             {
-                return new Error(ErrorCode.CorruptLog, $"the batch at offsets {header.BaseOffset} to {header.LastOffset} cannot be decoded ({damage.Detail}); go on at {header.NextOffset}");
+                return new Error(ErrorCode.CorruptLog,
+                    $"the batch at offsets {header.BaseOffset} to {header.LastOffset} cannot be decoded ({damage.Detail}); resume "
+                    + $"reading at {header.NextOffset}");
             }
 
             foreach (Record record in reader)

@@ -43,7 +43,7 @@ internal sealed record MessagesQuery
         QueryReader query = new(parameters, Known);
         if (query.Has("offset") && query.Has("fromTime"))
         {
-            return new Error(ErrorCode.InvalidArgument, "offset and fromTime exclude each other");
+            return new Error(ErrorCode.InvalidArgument, "offset and fromTime are mutually exclusive");
         }
 
         string? offset = query.Text("offset");
@@ -56,19 +56,19 @@ internal sealed record MessagesQuery
             }
             else
             {
-                query.Refuse("offset", "a whole number of 0 or more, earliest or latest");
+                query.Refuse("offset", "an integer of 0 or more, earliest or latest");
             }
         }
 
         if (query.Has("lastEpoch") && from is null)
         {
-            query.Refuse("lastEpoch", "given along with the offset that it belongs to");
+            query.Refuse("lastEpoch", "a value together with the offset that it belongs to");
         }
 
         TopicId topic = default;
         if (query.Has("topicId") && (from is null || !TopicId.TryParse(query.Text("topicId"), out topic)))
         {
-            query.Refuse("topicId", "the topicId of an answer, given along with the offset that it belongs to");
+            query.Refuse("topicId", "the topicId from an earlier response, together with the offset that it belongs to");
         }
 
         string? isolation = query.Text("isolation")?.ToLowerInvariant();

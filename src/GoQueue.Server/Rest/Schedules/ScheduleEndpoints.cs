@@ -138,7 +138,7 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
             ParsedMessage message = scratch.Parser.Read(ref reader, body);
             if (message.Delivery is not null)
             {
-                return new Error(ErrorCode.InvalidArgument, "the message of a schedule has no delay of its own: use startAt");
+                return new Error(ErrorCode.InvalidArgument, "the message of a schedule cannot have a delay: use startAt");
             }
 
             if (message.Partition is { } asked && asked >= topic.Partitions.Count)
@@ -149,7 +149,8 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
             scratch.Builder.Reset(lane: message.Lane);
             if (!MessageAppender.TryAppend(scratch.Builder, message, scratch.Parser, body, rest.Now, topic.Settings.MaxMessageBytes))
             {
-                return new Error(ErrorCode.MessageTooLarge, $"the message does not fit into the {topic.Settings.MaxMessageBytes} bytes that topic {topic.Name} allows");
+                return new Error(ErrorCode.MessageTooLarge,
+                    $"the message exceeds the limit of {topic.Settings.MaxMessageBytes} bytes of topic {topic.Name}");
             }
 
             using SharedBuffer batch = scratch.Builder.Build();

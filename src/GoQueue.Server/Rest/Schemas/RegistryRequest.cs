@@ -63,7 +63,7 @@ internal static class RegistryRequest
                 Utf8JsonReader reader = new(body.Span, new JsonReaderOptions { MaxDepth = Strict.MaxDepth });
                 using JsonDocument document = JsonDocument.ParseValue(ref reader);
                 return document.RootElement.ValueKind != JsonValueKind.Object ? new Error(ErrorCode.MalformedRequest, "the body is not a JSON object")
-                    : reader.Read() ? new Error(ErrorCode.MalformedRequest, "something follows the JSON object")
+                    : reader.Read() ? new Error(ErrorCode.MalformedRequest, "unexpected data follows the JSON object")
                     : document.RootElement.Clone();
             }
             catch (JsonException malformed)
@@ -110,18 +110,18 @@ internal static class RegistryRequest
     {
         if (Text(body, "schema") is not { } schema)
         {
-            return new Error(ErrorCode.InvalidSchema, "the body has no field 'schema', which holds the schema as a string");
+            return new Error(ErrorCode.InvalidSchema, "the body lacks the field 'schema', which must contain the schema as a string");
         }
 
         // Silence would look like success: nobody here would keep them, or act by them.
         if (Array.Find((string[])["metadata", "ruleSet", "schemaTagsToAdd", "schemaTagsToRemove"], name => IsGiven(body, name)) is { } unknown)
         {
-            return new Error(ErrorCode.InvalidSchema, $"the field '{unknown}' is not kept by this registry; leave it out");
+            return new Error(ErrorCode.InvalidSchema, $"the field '{unknown}' is not supported by this registry; omit it");
         }
 
         if (SchemaNames.ParseType(Text(body, "schemaType") ?? "AVRO") is not { } type)
         {
-            return new Error(ErrorCode.InvalidSchema, $"there is no schema type '{Text(body, "schemaType")}'; use AVRO, JSON or PROTOBUF");
+            return new Error(ErrorCode.InvalidSchema, $"unknown schema type '{Text(body, "schemaType")}'; use AVRO, JSON or PROTOBUF");
         }
 
         SchemaReference[] references = IsGiven(body, "references")

@@ -60,6 +60,6 @@ internal static class RegistryRoutes
             json.WriteStartObject();
             json.WriteEndObject();
         })).NeedsNoRight();
-        registry.Map("/{*rest}", static context => RegistryReply.RefuseAsync(context, 404, 404, "there is nothing at this path, or not for this method")).NeedsNoRight();
+        registry.Map("/{*rest}", static context => RegistryReply.RefuseAsync(context, 404, 404, "no endpoint exists for this path and method")).NeedsNoRight();
     }
 }

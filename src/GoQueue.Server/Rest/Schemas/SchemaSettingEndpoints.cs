@@ -30,7 +30,7 @@ internal sealed class SchemaSettingEndpoints(RestContext rest, BrokerPorts broke
 
         await (SchemaNames.ParseLevel(asked) is { } level
             ? ChangeAsync(context, schemas => schemas.SetCompatibilityAsync(SubjectOf(context), level, context.RequestAborted), "compatibility", asked.ToUpperInvariant())
-            : RegistryReply.RefuseAsync(context, 422, 42203, $"there is no compatibility level '{asked}'; use {SchemaNames.AllLevels}"));
+            : RegistryReply.RefuseAsync(context, 422, 42203, $"unknown compatibility level '{asked}'; use {SchemaNames.AllLevels}"));
     }
 
     public async Task SetModeAsync(HttpContext context)
@@ -43,7 +43,9 @@ internal sealed class SchemaSettingEndpoints(RestContext rest, BrokerPorts broke
 
         SchemaMode mode = Array.Find(Modes, known => known.Name.Equals(asked, StringComparison.OrdinalIgnoreCase)).Mode;
         await (mode == 0 || (mode == SchemaMode.ReadOnlyOverride && SubjectOf(context) is not null)
-            ? RegistryReply.RefuseAsync(context, 422, 42204, $"there is no mode '{asked}' here; use {string.Join(", ", Modes.Select(static known => known.Name))}, the third of them for the whole registry only")
+            ? RegistryReply.RefuseAsync(context, 422, 42204,
+                $"unsupported mode '{asked}'; use {string.Join(", ", Modes.Select(static known => known.Name))} (the third applies only "
+                + "to the whole registry)")
             : ChangeAsync(context, schemas => schemas.SetModeAsync(SubjectOf(context), mode, RegistryRequest.Flag(context, "force"), context.RequestAborted), "mode", NameOf(mode)));
     }
 
@@ -100,7 +102,8 @@ internal sealed class SchemaSettingEndpoints(RestContext rest, BrokerPorts broke
         SubjectOf(context) is not { } subject ? read(registry, null) : registry.TryGetSubject(subject, out SubjectImage? known) ? read(registry, known) : null;
 
     private static Task RefuseMissingAsync(HttpContext context, int code, string name) =>
-        RegistryReply.RefuseAsync(context, 404, code, $"subject '{SubjectOf(context)}' has no {name} of its own; ?defaultToGlobal=true answers with the one it follows");
+        RegistryReply.RefuseAsync(context, 404, code,
+            $"subject '{SubjectOf(context)}' has no subject-level {name}; ?defaultToGlobal=true returns the global value");
 
     private async Task ChangeAsync(HttpContext context, Func<ISchemaRequests, ValueTask<Error>> change, string name, string value)
     {
@@ -124,8 +127,9 @@ internal sealed class SchemaSettingEndpoints(RestContext rest, BrokerPorts broke
         }
 
         string[] others = [.. body.EnumerateObject().Where(property => property.Name != name && property.Value.ValueKind != JsonValueKind.Null).Select(static property => property.Name)];
-        return others.Length > 0 ? new Error(ErrorCode.MalformedRequest, $"this registry has no setting {string.Join(", ", others)}; leave it out")
+        return others.Length > 0 ? new Error(ErrorCode.MalformedRequest,
+            $"this registry does not support the setting {string.Join(", ", others)}; omit it")
             : body.TryGetProperty(name, out JsonElement value) && value.ValueKind == JsonValueKind.String ? value.GetString()!
-            : new Error(ErrorCode.MalformedRequest, $"the body has no field '{name}' with a string");
+            : new Error(ErrorCode.MalformedRequest, $"the body lacks the string field '{name}'");
     }
 }

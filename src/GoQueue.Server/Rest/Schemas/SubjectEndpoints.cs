@@ -152,7 +152,7 @@ internal sealed class SubjectEndpoints(RestContext rest, BrokerPorts broker, Act
         string name = RegistryRequest.SubjectOf(context);
         return !(await broker.Schemas.ReadAsync(context.RequestAborted)).TryGet(out SchemaRegistry? registry, out Error error) ? error
             : registry.TryGetSubject(name, out SubjectImage? subject) && (includesDeleted ? subject.Versions.Count > 0 : subject.IsLive) ? subject
-            : new Error(ErrorCode.UnknownSubject, $"there is no subject '{name}'");
+            : new Error(ErrorCode.UnknownSubject, $"subject '{name}' does not exist");
     }
 
     private async ValueTask<Result<RegisteredSchema>> FindVersionAsync(HttpContext context, bool includesDeleted)

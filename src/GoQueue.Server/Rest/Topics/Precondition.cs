@@ -19,13 +19,14 @@ internal sealed record Precondition(IReadOnlyList<long>? Versions)
 
         if (!EntityTagHeaderValue.TryParseStrictList(request.Headers.IfMatch, out IList<EntityTagHeaderValue>? tags) || tags.Count > MostVersions)
         {
-            return new Error(ErrorCode.InvalidArgument, $"If-Match is no ETag, which is a version in quotes, and no list of at most {MostVersions}");
+            return new Error(ErrorCode.InvalidArgument,
+                $"If-Match must be an ETag (a version in quotes) or a list of at most {MostVersions} ETags");
         }
 
         // A weak tag matches nothing here, and one that is no version is of no topic.
         long[] versions = [.. tags.Where(tag => !tag.IsWeak && long.TryParse(tag.Tag.AsSpan().Trim('"'), out _)).Select(tag => long.Parse(tag.Tag.AsSpan().Trim('"')))];
         return inBody is { } other && !versions.Contains(other)
-            ? new Error(ErrorCode.InvalidArgument, $"If-Match asks for {request.Headers.IfMatch} and expectedVersion for {other}")
+            ? new Error(ErrorCode.InvalidArgument, $"If-Match specifies {request.Headers.IfMatch}, but expectedVersion specifies {other}")
             : new Precondition(asked ?? versions);
     }
 
@@ -37,7 +38,7 @@ internal sealed record Precondition(IReadOnlyList<long>? Versions)
             return await change(null);
         }
 
-        Result<T> refused = new Error(ErrorCode.PreconditionFailed, "no tag in If-Match is a version of a topic");
+        Result<T> refused = new Error(ErrorCode.PreconditionFailed, "no ETag in If-Match is a topic version");
         foreach (long version in Versions)
         {
             refused = await change(version);

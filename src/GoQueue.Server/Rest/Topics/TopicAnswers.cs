@@ -10,10 +10,10 @@ internal sealed record TopicAnswer
 {
     public required string Name { get; init; }
 
-    [Description("32 hexadecimal digits; a topic made again under the same name gets another id.")]
+    [Description("32 hexadecimal digits. A topic that is re-created with the same name gets a new id.")]
     public required string Id { get; init; }
 
-    [Description("Rises with every change; also the ETag.")]
+    [Description("Increases with every change; also returned as the ETag.")]
     public required long Version { get; init; }
 
     [Description("Milliseconds since 1970.")]
@@ -21,7 +21,7 @@ internal sealed record TopicAnswer
 
     public required TopicSettingsBody Settings { get; init; }
 
-    [Description("The settings that a topic gets which is created now without any. Absent in lists.")]
+    [Description("The current default settings for new topics. Absent in lists.")]
     public TopicSettingsBody? Defaults { get; init; }
 
     public required IReadOnlyList<PartitionAnswer> Partitions { get; init; }
@@ -63,35 +63,37 @@ internal sealed record PartitionAnswer
 
     public required uint LastHash { get; init; }
 
-    [Description("Node id; null while nobody leads.")]
+    [Description("Node id; null if the partition has no leader.")]
     [JsonIgnore(Condition = JsonIgnoreCondition.Never)]
     public required string? Leader { get; init; }
 
-    [Description("Raised by every change of the leader.")]
+    [Description("Increases with every leader change.")]
     public required int LeaderEpoch { get; init; }
 
     [Description("Node ids, the preferred leader first.")]
     public required IReadOnlyList<string> Replicas { get; init; }
 
-    [Description("ISR: replicas that hold every committed message and count for new ones.")]
+    [Description("ISR: the replicas that have every committed message and must acknowledge new ones.")]
     public required IReadOnlyList<string> InSync { get; init; }
 
-    [Description("ELR: replicas out of the ISR that are sure to hold every committed message.")]
+    [Description("ELR: replicas outside the ISR that are guaranteed to have every committed message.")]
     public required IReadOnlyList<string> EligibleLeaders { get; init; }
 
-    [Description("Raised by every change of this partition.")]
+    [Description("Increases with every change to this partition.")]
     public required int PartitionEpoch { get; init; }
 
-    [Description("Replicas that a reassignment brings in.")]
+    [Description("Replicas that a reassignment is adding.")]
     public IReadOnlyList<string>? Adding { get; init; }
 
-    [Description("Replicas that a reassignment takes away.")]
+    [Description("Replicas that a reassignment is removing.")]
     public IReadOnlyList<string>? Removing { get; init; }
 
-    [Description("Of a partition that was added to the topic: its keys were in this one before.")]
+    [Description("For a partition that was added to the topic: the partition that previously held its keys.")]
     public int? Parent { get; init; }
 
-    [Description("In the parent, none of those keys is at or behind this offset. Absent until that is settled, some seconds after the partition was added.")]
+    [Description(
+        "The parent partition has none of these keys at or after this offset. Absent until it is determined, a few seconds after the "
+        + "partition was added.")]
     public long? ParentEnd { get; init; }
 }
 
@@ -100,9 +102,9 @@ internal sealed record TopicListAnswer
 {
     public required IReadOnlyList<TopicAnswer> Topics { get; init; }
 
-    [Description("Gets the next page; absent on the last one.")]
+    [Description("Token for the next page; absent on the last page.")]
     public string? NextPageToken { get; init; }
 
-    [Description("With pageSize: topics that fit, on all pages.")]
+    [Description("With pageSize: the number of matching topics across all pages.")]
     public int? Total { get; init; }
 }

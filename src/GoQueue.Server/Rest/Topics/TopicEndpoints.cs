@@ -95,7 +95,8 @@ internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, Topic
         V1.DeleteTopicRequest request = new() { Name = (string)context.Request.RouteValues["topic"]!, Now = query.Flag("now"), DryRun = query.Flag("dryRun") };
         long? version = query.Has("expectedVersion") ? query.Whole("expectedVersion", 0) : null;
         Error? mistake = query.Error ?? PlannedCall.FindMisspelled(context)
-            ?? (query.Has("plan") ? new Error(ErrorCode.InvalidArgument, "a topic is deleted as a dry run has shown it with expectedVersion, which is in its answer") : null);
+            ?? (query.Has("plan") ? new Error(ErrorCode.InvalidArgument,
+                "to delete a topic as shown by a dry run, send the expectedVersion from the dry run's response") : null);
         Result<V1.DeleteTopicResponse> deleted = mistake is { } wrong ? wrong
             : !Precondition.Read(context.Request, version).TryGet(out Precondition? expected, out Error noTag) ? noTag
             : await expected.ChangeAsync(one =>

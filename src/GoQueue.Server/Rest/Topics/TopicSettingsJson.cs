@@ -76,7 +76,7 @@ internal static class TopicSettingsJson
             Partitioner = OneText("partitioner", beside.Partitioner, inside.Partitioner),
             Tracing = OneText("tracing", beside.Tracing, inside.Tracing),
         };
-        return twice.Count > 0 ? Refused($"{string.Join(", ", twice)}: given in settings and beside it") : ToPatch(body);
+        return twice.Count > 0 ? Refused($"{string.Join(", ", twice)}: specified both inside and outside settings") : ToPatch(body);
 
         T? One<T>(string name, T? first, T? second)
             where T : struct
@@ -149,7 +149,7 @@ internal static class TopicSettingsJson
         }
         else if (body.RetentionMs is { } given && given != (long)millis)
         {
-            wrong.Add($"retentionHours of {hours} and retentionMs of {given} disagree: give one of them");
+            wrong.Add($"retentionHours of {hours} and retentionMs of {given} conflict: specify only one");
         }
 
         return (long)millis;
@@ -170,7 +170,7 @@ internal static class TopicSettingsJson
         }
         else if (body.DeduplicationWindowMs is { } given && given != (long)window.TotalMilliseconds)
         {
-            wrong.Add($"deduplicationWindow of {text} and deduplicationWindowMs of {given} disagree: give one of them");
+            wrong.Add($"deduplicationWindow of {text} and deduplicationWindowMs of {given} conflict: specify only one");
         }
 
         return (long)window.TotalMilliseconds;

@@ -9,13 +9,13 @@ internal sealed record TopicStatsAnswer
 {
     public required IReadOnlyList<TopicStats> Topics { get; init; }
 
-    [Description("Gets the next page; absent on the last one.")]
+    [Description("Token for the next page; absent on the last page.")]
     public string? NextPageToken { get; init; }
 
-    [Description("Topics that fit, on all pages.")]
+    [Description("Number of matching topics across all pages.")]
     public required int Total { get; init; }
 
-    [Description("With sort size, busy or idle: topics whose leaders did not all answer in time. They may belong further up than they stand.")]
+    [Description("With sort size, busy or idle: topics for which some leaders did not respond in time. They may be ranked too low.")]
     public int Unmeasured { get; init; }
 }
 
@@ -43,31 +43,37 @@ internal sealed record TopicStats
 
     public required long RetentionMs { get; init; }
 
-    [Description("Partitions that nobody leads: neither read nor written.")]
+    [Description("Partitions without a leader, which cannot be read or written.")]
     public required int Offline { get; init; }
 
-    [Description("Partitions that refuse acks=all.")]
+    [Description("Partitions that reject acks=all.")]
     public required int UnderMinInSync { get; init; }
 
-    [Description("Partitions with fewer replicas in sync than there should be.")]
+    [Description("Partitions with a replica out of sync.")]
     public required int UnderReplicated { get; init; }
 
-    [Description("Kept in all partitions, expired ones too. Null when not every leader answered within a second, and for topics behind the first 2000 partitions of a page.")]
+    [Description(
+        "Messages retained in all partitions, including expired ones. Null if a leader did not respond within a second, and for topics "
+        + "after the first 2000 partitions of a page.")]
     [JsonIgnore(Condition = JsonIgnoreCondition.Never)]
     public long? Messages => counted == Partitions ? messages : null;
 
-    [Description("Of all partitions, each on the disk of its leader; null with messages.")]
+    [Description("Total size of all partitions on their leaders' disks; null whenever messages is null.")]
     [JsonIgnore(Condition = JsonIgnoreCondition.Never)]
     public long? SizeBytes => counted == Partitions ? bytes : null;
 
-    [Description("When the oldest message that is kept was published, milliseconds since 1970, about: that of the first batch. Null without messages, too.")]
+    [Description(
+        "Approximate publish time of the oldest retained message (that of the first batch), in milliseconds since 1970. Also null if "
+        + "there are no messages.")]
     [JsonIgnore(Condition = JsonIgnoreCondition.Never)]
     public long? OldestMs => counted == Partitions && oldest != long.MaxValue ? oldest : null;
 
-    [Description("With sort busy: messages that are kept and have a timestamp of the last hour. Absent when not every leader answered.")]
+    [Description("With sort busy: retained messages with a timestamp in the last hour. Absent if a leader did not respond.")]
     public long? LastHourMessages { get; init; }
 
-    [Description("With sort idle: the timestamp of what was written last, be it a message or the progress of a group; milliseconds since 1970. Absent when nothing is kept, and when not every leader answered.")]
+    [Description(
+        "With sort idle: the timestamp of the last write, either a message or group progress, in milliseconds since 1970. Absent if "
+        + "the topic is empty or a leader did not respond.")]
     public long? LastUsedMs { get; init; }
 
     /// <summary>Any thread.</summary>

@@ -43,7 +43,7 @@ internal sealed class TraceEndpoints(TraceAdmin admin)
             request.Offset = long.TryParse(offset, NumberStyles.None, CultureInfo.InvariantCulture, out long number) ? number : -1;
             if (request.Offset < 0)
             {
-                query.Refuse("offset", "a whole number of 0 or more");
+                query.Refuse("offset", "an integer of 0 or more");
             }
         }
 

@@ -17,7 +17,8 @@ internal sealed class NamedTransaction
     /// <exception cref="RequestRefusedException">Something is missing.</exception>
     public (TransactionReference Transaction, string Topic) Named => transactionalId is { } id && producerId is { } producer && epoch is { } known && topic is { } name
         ? (new TransactionReference(id, new ProducerIdentity(new ProducerId(producer), (short)Math.Clamp(known, -1, short.MaxValue))), name)
-        : throw RequestRefusedException.Malformed("the body needs transactionalId, producerId and epoch, as begin answered them, and topic");
+        : throw RequestRefusedException.Malformed(
+            "the body requires topic, and the transactionalId, producerId and epoch that begin returned");
 
     /// <summary>The reader stands on a name; when it is one of ours, it ends on its value.</summary>
     public bool TryRead(ref Utf8JsonReader reader)
@@ -56,7 +57,7 @@ internal sealed class NamedTransaction
     private static long Number(ref Utf8JsonReader reader, string name, bool isThere)
     {
         Next(ref reader, name, isThere, JsonTokenType.Number);
-        return reader.TryGetInt64(out long value) ? value : throw RequestRefusedException.Malformed($"{name} is not a whole number");
+        return reader.TryGetInt64(out long value) ? value : throw RequestRefusedException.Malformed($"{name} is not an integer");
     }
 
     private static void Next(ref Utf8JsonReader reader, string name, bool isThere, JsonTokenType type)

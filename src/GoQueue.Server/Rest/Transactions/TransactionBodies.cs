@@ -10,11 +10,13 @@ namespace GoQueue.Server.Rest.Transactions;
 /// <summary>Body of POST /v1/transactions/begin.</summary>
 internal sealed record BeginBody
 {
-    [Description("The same at every start of a program, and another one for each that runs: 1 to 249 printable ASCII characters. Who had it before is refused from now on.")]
+    [Description(
+        "1 to 249 printable ASCII characters. Use an id that is stable across restarts and unique to each running instance. The "
+        + "previous producer with this id is fenced.")]
     [JsonRequired]
     public required string TransactionalId { get; init; }
 
-    [Description("Open for longer, the transaction is aborted: 1000 to 900000. Default 60000.")]
+    [Description("Transaction timeout, after which the broker aborts the transaction: 1000 to 900000. Default 60000.")]
     public int? TimeoutMs { get; init; }
 }
 
@@ -39,7 +41,8 @@ internal record TransactionAckBody : TransactionBody
     [JsonRequired]
     public required string Group { get; init; }
 
-    [Description("As the poll gave them, 1 to 10000: of messages, of ranges, or both. The messages stay leased until the transaction ends.")]
+    [Description(
+        "1 to 10000 receipts from poll responses, for messages, ranges, or both. The messages stay leased until the transaction ends.")]
     [JsonRequired]
     public required IReadOnlyList<string> Receipts { get; init; }
 }
@@ -47,17 +50,17 @@ internal record TransactionAckBody : TransactionBody
 /// <summary>Body of POST /v1/transactions/nack.</summary>
 internal sealed record TransactionNackBody : TransactionAckBody
 {
-    [Description("Until the next delivery, 0 to 43200000, from now on. Default: the backoff of the topic.")]
+    [Description("Delay before redelivery, counted from now, 0 to 43200000. Default: the topic's retry backoff.")]
     public int? DelayMs { get; init; }
 
-    [Description("Kept with the dead letter; at most 1000 characters of it.")]
+    [Description("Stored with the dead-lettered message, truncated to 1000 characters.")]
     public string? Reason { get; init; }
 }
 
 /// <summary>Body of POST /v1/transactions/reject.</summary>
 internal sealed record TransactionRejectBody : TransactionAckBody
 {
-    [Description("Kept with the dead letter; at most 1000 characters of it.")]
+    [Description("Stored with the dead-lettered message, truncated to 1000 characters.")]
     public string? Reason { get; init; }
 }
 
@@ -67,13 +70,13 @@ internal sealed record TransactionOffsetsBody : TransactionBody
     [JsonRequired]
     public required string Group { get; init; }
 
-    [Description("Absent: from outside, which is refused while the group has members.")]
+    [Description("If absent, the commit comes from outside the group and fails while the group has members.")]
     public string? Member { get; init; }
 
-    [Description("With member: the newest epoch that it was told.")]
+    [Description("With member: the latest epoch that the member received.")]
     public int? MemberEpoch { get; init; }
 
-    [Description("Where the group goes on once the transaction is committed.")]
+    [Description("The offsets from which the group resumes after the transaction commits.")]
     [JsonRequired]
     public required IReadOnlyList<CommittedBody> Offsets { get; init; }
 }
@@ -84,17 +87,17 @@ internal sealed record AddPartitionBody : TransactionBody
     [JsonRequired]
     public required string Topic { get; init; }
 
-    [Description("Absent: all partitions of the topic.")]
+    [Description("If absent, all partitions of the topic.")]
     public int? Partition { get; init; }
 }
 
 /// <summary>Body of POST /v1/producers/init.</summary>
 internal sealed record InitProducerBody
 {
-    [Description("For transactions; absent: only to be recognised when a publish is repeated.")]
+    [Description("Required for transactions. If absent, the producer is only idempotent.")]
     public string? TransactionalId { get; init; }
 
-    [Description("With transactionalId: as of begin, but counted from the first write.")]
+    [Description("With transactionalId: the transaction timeout, as for begin, but counted from the first write.")]
     public int? TimeoutMs { get; init; }
 }
 

@@ -52,7 +52,7 @@ internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker,
 
         if (body.Member is null != body.MemberEpoch is null)
         {
-            await Problem.WriteAsync(context, ErrorCode.InvalidArgument, "member and memberEpoch belong together");
+            await Problem.WriteAsync(context, ErrorCode.InvalidArgument, "member and memberEpoch must be specified together");
             return;
         }
 
@@ -130,7 +130,7 @@ internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker,
 
         if (!long.TryParse((string)context.Request.RouteValues["producer"]!, NumberStyles.None, CultureInfo.InvariantCulture, out long id))
         {
-            await Problem.WriteAsync(context, ErrorCode.InvalidArgument, "the producer in the path is not a whole number of 0 or more");
+            await Problem.WriteAsync(context, ErrorCode.InvalidArgument, "the producer id in the path must be an integer of 0 or more");
             return;
         }
 

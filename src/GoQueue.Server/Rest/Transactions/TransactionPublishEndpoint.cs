@@ -89,7 +89,8 @@ internal sealed class TransactionPublishEndpoint(RestContext rest, BrokerPorts b
             scratch.Builder.Reset(lane: message.Lane, isTransactional: deliverAt is null);
             if (!MessageAppender.TryAppend(scratch.Builder, message, scratch.Parser, body, now, topic.Settings.MaxMessageBytes))
             {
-                return new Error(ErrorCode.MessageTooLarge, $"the message does not fit into the {topic.Settings.MaxMessageBytes} bytes that topic {topic.Name} allows");
+                return new Error(ErrorCode.MessageTooLarge,
+                    $"the message exceeds the limit of {topic.Settings.MaxMessageBytes} bytes of topic {topic.Name}");
             }
 
             // A delayed message is enlisted as what it is, and joins no transaction when it is delivered.
