@@ -3,7 +3,10 @@ using GoQueue.Server.Observability;
 namespace GoQueue.Server.Diagnostics;
 
 /// <summary>Makes the loggers of this process, and knows what they wrote last.</summary>
-internal sealed class KeepingLoggerFactory(RecentLog recent, ILoggerProvider provider, LogFilters filters) : LoggerFactory([provider], filters)
+internal sealed class KeepingLoggerFactory(RecentLog recent, TopicNameEnricher topicNames, ILoggerProvider provider, LogFilters filters)
+    : LoggerFactory([provider], filters)
 {
     public RecentLog Recent => recent;
+
+    public TopicNameEnricher TopicNames => topicNames;
 }

@@ -17,10 +17,12 @@ internal static class ServerLogging
     {
         ITextFormatter formatter = options.Format == LogFormat.Json ? new JsonFormatter(renderMessage: true) : new TextLogFormatter();
         RecentLog recent = new();
+        TopicNameEnricher topicNames = new();
         LoggingLevelSwitch least = new(LevelConvert.ToSerilogLevel(options.Level));
         Logger writer = new LoggerConfiguration()
             .MinimumLevel.ControlledBy(least)
             .Enrich.FromLogContext()
+            .Enrich.With(topicNames)
             .WriteTo.Console(formatter, standardErrorFromLevel: LogEventLevel.Verbose)
             .WriteTo.Sink(recent)
             .CreateLogger();
@@ -30,7 +32,8 @@ internal static class ServerLogging
             least.MinimumLevel = LevelConvert.ToSerilogLevel(options.Level);
             filters.Refresh();
         };
-        return new KeepingLoggerFactory(recent, new LostConnectionLines(new SerilogLoggerProvider(writer, dispose: true)), filters);
+        LostConnectionLines provider = new(new SerilogLoggerProvider(writer, dispose: true));
+        return new KeepingLoggerFactory(recent, topicNames, provider, filters);
     }
 
     /// <summary>The text with control characters made visible, so that what a caller sent can never start a line of its own.</summary>
