@@ -62,7 +62,7 @@ public static class ImageDifference
     {
         ($"replicas of {topic.Name}/{partition.Index}", string.Join(", ", partition.Target)),
         ($"leader of {topic.Name}/{partition.Index}", partition.Leader?.ToString() ?? "none"),
-        ($"share of keys of {topic.Name}/{partition.Index}", ShareOf(topic, partition)),
+        ($"key share of {topic.Name}/{partition.Index}", ShareOf(topic, partition)),
     });
 
     private static string ShareOf(TopicImage topic, PartitionImage partition)

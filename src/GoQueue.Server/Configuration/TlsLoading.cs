@@ -22,7 +22,9 @@ internal sealed class TlsLoading(EffectiveConfiguration values, List<string> pro
         };
         if (options is { Http: null, Grpc: null, Kafka: null, Metrics: null } && PathOf(TlsCatalog.ClientAuthority) is not null)
         {
-            problems.Add($"{TlsCatalog.ClientAuthority.Key} ({values.SourceOf(TlsCatalog.ClientAuthority)}): without TLS no client shows a certificate, give tls.certificate");
+            problems.Add(
+                $"{TlsCatalog.ClientAuthority.Key} ({values.SourceOf(TlsCatalog.ClientAuthority)}): client certificates require TLS; "
+                + "set tls.certificate");
         }
 
         if (PathOf(TlsCatalog.ClientAuthority) is null && values.Get(TlsCatalog.ClientCertificates) == TlsCatalog.Required)

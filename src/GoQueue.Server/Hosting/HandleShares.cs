@@ -31,7 +31,8 @@ internal readonly record struct HandleShares(int Limit, int Wanted, int Connecti
 
     /// <summary>Told to callers for whom there is no place.</summary>
     public string WhyNoMoreConnections =>
-        $"this node has {Connections} connections open, as many as {(IsTight ? $"its limit of {Limit} open files" : "http.max-connections")} allows; call again soon, or another node";
+        $"this node has {Connections} open connections, the most that "
+            + $"{(IsTight ? $"its limit of {Limit} open files" : "http.max-connections")} allows; retry shortly, or use another node";
 
     public static HandleShares OfThisProcess(int wantedConnections) => Of(Read(File.Exists(LimitsPath) ? File.ReadAllText(LimitsPath) : string.Empty), wantedConnections);
 

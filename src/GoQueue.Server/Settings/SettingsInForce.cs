@@ -72,7 +72,7 @@ internal sealed record SettingsInForce(EffectiveConfiguration Values, IReadOnlyD
         }
 
         return !option.ChangesWhileRunning
-            ? $"{key} takes a restart: give it to each node as a flag, as {option.EnvironmentName} or in its file"
+            ? $"{key} requires a restart: set it on each node as a flag, as {option.EnvironmentName} or in the configuration file"
             : value is not null && !option.Accepts(value) ? $"{key} = '{value}': expected {option.Allowed}" : null;
     }
 

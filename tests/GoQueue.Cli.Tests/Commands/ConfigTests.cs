@@ -33,7 +33,7 @@ public sealed class ConfigTests(RunningBroker broker) : IClassFixture<RunningBro
         Assert.Equal(2, (await broker.RunAsync("config", "set", "log-level")).Code);
         CommandOutcome restart = await broker.RunAsync("config", "set", "http-port=1");
         Assert.Equal(1, restart.Code);
-        Assert.Contains("takes a restart", restart.Error, StringComparison.Ordinal);
+        Assert.Contains("requires a restart", restart.Error, StringComparison.Ordinal);
         CommandOutcome elsewhere = await broker.RunAsync("config", "get", "log-level", "--node", "n9");
         Assert.Contains("the cluster has no node n9; it has node-1", elsewhere.Error, StringComparison.Ordinal);
     }

@@ -85,7 +85,7 @@ public sealed class TopicTests(RunningBroker broker) : IClassFixture<RunningBrok
 
     [Theory]
     [InlineData("maxAttempts of", "topic", "alter", "TOPIC", "--max-attempts", "9")]
-    [InlineData("share of keys of", "topic", "add-partitions", "TOPIC", "--total", "3")]
+    [InlineData("key share of", "topic", "add-partitions", "TOPIC", "--total", "3")]
     public async Task A_change_of_a_topic_is_shown_before_it_is_made_and_made_as_shown(string what, params string[] command)
     {
         string topic = await broker.CreateTopicAsync("--partitions", "2");

@@ -112,7 +112,7 @@ public sealed class PlanTests(NodeFixture fixture) : IClassFixture<NodeFixture>
             ["maxAttempts of told: 3 > 9", "priorityUnit of told: bytes > messages"],
             Told(await node.SendAsync("PATCH", "/v1/topics/told?dryRun=true", """{"settings":{"priorityUnit":"messages","maxAttempts":9,"visibilityMs":30000}}""")));
         Assert.Equal(
-            ["share of keys of told/0: 100 % > 50 %", "replicas of told/1:  > node-1", "leader of told/1:  > node-1", "share of keys of told/1:  > 50 %"],
+            ["key share of told/0: 100 % > 50 %", "replicas of told/1:  > node-1", "leader of told/1:  > node-1", "key share of told/1:  > 50 %"],
             Told(await node.SendAsync("POST", "/v1/topics/told/partitions?dryRun=true", """{"total":2}""")));
         (await node.SendAsync("POST", "/v1/topics/told/partitions?dryRun=true", """{"total":1}""")).IsRefused(HttpStatusCode.BadRequest, "INVALID_PARTITION_COUNT");
         (await node.SendAsync("PATCH", "/v1/topics/told?dryRun=true", """{"settings":{"maxAttempts":0}}""")).IsRefused(HttpStatusCode.BadRequest, "INVALID_CONFIGURATION");

@@ -43,7 +43,7 @@ public sealed class GrpcDelayedTests : IClassFixture<NodeFixture>, IDisposable
         DelayedGetRequest second = new() { Topic = "later", Partition = 1, Offset = results[1].Offset };
         DelayedMoveRequest move = new() { Topic = "later", Partition = 1, Offset = results[1].Offset, DeliverAtMs = 1, DryRun = true };
         Plan shown = (await CallAsync<DelayedMoveResponse>("Move", move)).Plan;
-        Assert.Equal(("due 2100-01-01 00:00:00Z", "delivered at once"), (shown.Changes[0].From, shown.Changes[0].To));
+        Assert.Equal(("due 2100-01-01 00:00:00Z", "delivered immediately"), (shown.Changes[0].From, shown.Changes[0].To));
         Assert.Equal(4102444800000, (await CallAsync<DelayedGetResponse>("Get", second)).Message.DeliverAtMs);
         (move.DryRun, move.Plan, move.DeliverAtMs) = (false, shown.Id, 4102444800001); // something else than was shown
         Assert.Equal("PRECONDITION_FAILED", (await client.CallAsync(Path("Move"), move)).ErrorName);

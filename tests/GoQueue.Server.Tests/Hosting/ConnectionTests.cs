@@ -112,7 +112,7 @@ public sealed class ConnectionTests
         Assert.Equal("HTTP/1.1 200", Encoding.ASCII.GetString(some));
         string said = await SaidAtOnceAsync(node);
         Assert.StartsWith("HTTP/1.1 503", said, StringComparison.Ordinal);
-        Assert.Contains("3 connections", said, StringComparison.Ordinal);
+        Assert.Contains("3 open connections", said, StringComparison.Ordinal);
         Assert.Contains("connections", (await node.SendAsync("GET", "/health")).Json.GetProperty("reasons")[0].GetString(), StringComparison.Ordinal);
         await node.PublishAsync("few", """{"value":1}""");
     }

@@ -52,7 +52,7 @@ public sealed class ChangingSettingsTests
     }
 
     [Theory]
-    [InlineData("""{"set":[{"key":"http-port","value":"1"}]}""", "takes a restart")]
+    [InlineData("""{"set":[{"key":"http-port","value":"1"}]}""", "requires a restart")]
     [InlineData("""{"set":[{"key":"log-levle","value":"debug"}]}""", "did you mean log-level?")]
     [InlineData("""{"set":[{"key":"log-level","value":"loud"}]}""", "expected trace, debug")]
     [InlineData("""{"set":[{"key":"log-level","value":"debug"},{"key":"http.max-connections","value":"0"}]}""", "http.max-connections = '0'")]

@@ -171,7 +171,7 @@ public sealed class ListenerTlsTests : IDisposable
         using HttpClient client = Client(SslProtocols.None);
         using HttpResponseMessage refusal = await client.GetAsync(new Uri($"https://{node.Host.Addresses.Http}/health"));
         Assert.Equal(HttpStatusCode.ServiceUnavailable, refusal.StatusCode);
-        Assert.Contains("1 connections open", await refusal.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Contains("1 open connections", await refusal.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -185,7 +185,7 @@ public sealed class ListenerTlsTests : IDisposable
         Assert.Contains(problems, problem => problem.StartsWith("http-tls (flag --set http-tls.certificate)", StringComparison.Ordinal) && problem.Contains("does not exist", StringComparison.Ordinal));
         Assert.Contains(problems, problem => problem.StartsWith("grpc-tls.password-file", StringComparison.Ordinal));
         Assert.Contains(problems, problem => problem.StartsWith("tls.client-certificates", StringComparison.Ordinal));
-        Assert.Contains("without TLS", Assert.Single(Problems("tls.client-ca=" + authority.File)), StringComparison.Ordinal);
+        Assert.Contains("client certificates require TLS", Assert.Single(Problems("tls.client-ca=" + authority.File)), StringComparison.Ordinal);
         Assert.Empty(Problems(Secured));
     }
 

@@ -306,7 +306,7 @@ export async function scenarios(kit) {
     assert.equal(await due(), Date.parse('2035-05-05T03:05:05Z'));
     await button('Edit').click();
     await button('Deliver now').click();
-    await page.locator('dialog ins', { hasText: 'delivered at once' }).waitFor();
+    await page.locator('dialog ins', { hasText: 'delivered immediately' }).waitFor();
     await button('Confirm delivery').click();
     await page.locator('dialog').waitFor({ state: 'detached' });
     const came = await poll('timers', 'timed', { waitMs: 30_000 });

@@ -23,7 +23,7 @@ internal static class DelayedChanges
     /// <param name="move">Moves what is meant.</param>
     public static async ValueTask<Result<V1.DelayedMoveResponse>> MoveAsync(
         V1.IPlannedRequest choice, TopicImage topic, UnixMillis deliverAt, UnixMillis now, Func<ValueTask<Result<WaitingMessage>>> find, Func<ValueTask<Error>> move) =>
-        (await ActPlans.RunAsync(choice, () => LookAsync(topic, find, deliverAt <= now ? "delivered at once" : DueAt(deliverAt)), move)).TryGet(out V1.Plan? plan, out Error error)
+        (await ActPlans.RunAsync(choice, () => LookAsync(topic, find, deliverAt <= now ? "delivered immediately" : DueAt(deliverAt)), move)).TryGet(out V1.Plan? plan, out Error error)
             ? new V1.DelayedMoveResponse { Plan = plan } : error;
 
     /// <summary>What is done as a plan has shown it is done by people, one message at a time: it is always recorded who did.</summary>
