@@ -1,15 +1,15 @@
 namespace GoQueue.Core;
 
-/// <summary>The total table of <see cref="ErrorCode"/>: one sentence and whether repeating the same request can help.</summary>
+/// <summary>The description of every <see cref="ErrorCode"/>, and whether a retry of the same request can succeed.</summary>
 public static class ErrorCodes
 {
-    /// <summary>One sentence that says what the code means and what to do about it.</summary>
+    /// <summary>Returns the meaning of a code and the recommended action.</summary>
     public static string Describe(ErrorCode code) => Entry(code).Sentence;
 
-    /// <summary>True when the same request may succeed later without being changed.</summary>
+    /// <summary>Whether the same request may succeed if it is retried unchanged.</summary>
     public static bool IsRetriable(ErrorCode code) => Entry(code).Retriable;
 
-    /// <summary>True when the request may have taken effect: what is not recognised as a repeat may then be done twice.</summary>
+    /// <summary>Returns true if the request may have taken effect. A retry may then apply it twice unless it is deduplicated.</summary>
     public static bool IsOutcomeUnknown(ErrorCode code) => code is ErrorCode.Timeout or ErrorCode.OutcomeUnknown or ErrorCode.NotEnoughReplicasAfterAppend;
 
     /// <summary>The stable name used on the wire: upper case with underscores, for example <c>UNKNOWN_TOPIC</c>.</summary>

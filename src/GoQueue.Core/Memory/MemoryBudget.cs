@@ -1,13 +1,15 @@
 namespace GoQueue.Core;
 
 /// <summary>
-/// The memory that one node may hold in buffers, however many partitions it has: requests under way, data on its way to readers and replicas, and the newest batches that partitions keep
-/// for readers. These caches take half of it at most, and give way to everything else: those first that were not added to for the longest time.
+/// Limits the buffer memory of one node, regardless of its number of partitions. The budget covers in-flight requests, data in flight to
+/// consumers and replicas, and the partitions' caches of recent batches. The caches use at most half of the budget and are evicted in
+/// favour of all other uses, least recently written first.
 /// </summary>
-/// <param name="maxBytes">Of all of it.</param>
-/// <param name="buffers">Bytes of buffers that somebody holds now, those in caches included. Any thread.</param>
+/// <param name="maxBytes">The total budget.</param>
+/// <param name="buffers">Returns the bytes of all buffers in use, including cached ones. Must be thread-safe.</param>
 /// <remarks>
-/// Lock order: one thread at a time makes room; a cache's own lock is taken inside that; the list of caches is locked last and alone.
+/// Lock order: one thread at a time evicts; a cache's own lock is taken inside the eviction lock; the list of caches is locked last, and no
+/// other lock is taken inside it.
 /// </remarks>
 public sealed class MemoryBudget(long maxBytes, Func<long> buffers)
 {
@@ -17,33 +19,36 @@ public sealed class MemoryBudget(long maxBytes, Func<long> buffers)
     private long cached;
     private long others;
 
-    /// <summary>The answer to who finds no room.</summary>
+    /// <summary>The error returned when the budget is exhausted.</summary>
     public static readonly Error Refusal = new(ErrorCode.Overloaded,
         "the node's memory budget for requests is exhausted; the request had no effect");
 
-    /// <summary>For hosts that bound memory by themselves.</summary>
+    /// <summary>A budget without a limit, for hosts that limit memory themselves.</summary>
     public static MemoryBudget Unlimited { get; } = new(long.MaxValue, static () => 0);
 
     public long MaxBytes => maxBytes;
 
-    /// <summary>What is held now, caches included.</summary>
+    /// <summary>The bytes in use, including caches.</summary>
     public long HeldBytes => buffers() + Volatile.Read(ref others);
 
-    /// <summary>What caches hold of it.</summary>
+    /// <summary>The bytes held by caches.</summary>
     public long CachedBytes => Volatile.Read(ref cached);
 
-    /// <summary>Told, from any thread, of each time that there was not enough. Must be quick.</summary>
+    /// <summary>Invoked, from any thread, each time the budget is insufficient. It must return quickly.</summary>
     public Action? OnShortage { get; set; }
 
     private long MaxCachedBytes => maxBytes / 2;
 
     /// <summary>
-    /// Half of what the runtime may use, which is the machine's memory, or less in a container or under a limit of its own. The other half is for everything that is not a buffer, and for
-    /// what the pool of buffers and the collector keep aside.
+    /// Creates a budget of half the memory available to the runtime, which is the machine's memory or a lower container or runtime limit.
+    /// The other half is left for other objects, the buffer pool's idle arrays and garbage collector overhead.
     /// </summary>
     public static MemoryBudget OfThisProcess() => new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2, static () => SharedBuffer.HeldBytes);
 
-    /// <summary>Whether there is room for more, once the caches have made some. False is to be answered with <see cref="Refusal"/>.</summary>
+    /// <summary>
+    /// Returns whether the budget allows more bytes, after evicting from caches if necessary. If it returns false, respond with
+    /// <see cref="Refusal"/>.
+    /// </summary>
     public bool HasRoom(long bytes = 0)
     {
         if (HeldBytes + bytes <= maxBytes)
@@ -61,7 +66,10 @@ public sealed class MemoryBudget(long maxBytes, Func<long> buffers)
         return false;
     }
 
-    /// <summary>Counts memory that is not a <see cref="SharedBuffer"/>, until <see cref="GiveBack"/>. False when there is no room.</summary>
+    /// <summary>
+    /// Reserves memory that is not a <see cref="SharedBuffer"/> until <see cref="GiveBack"/> is called. Returns false if the budget is
+    /// exhausted.
+    /// </summary>
     public bool TryTake(long bytes)
     {
         if (!HasRoom(bytes))
@@ -75,7 +83,7 @@ public sealed class MemoryBudget(long maxBytes, Func<long> buffers)
 
     public void GiveBack(long bytes) => Interlocked.Add(ref others, -bytes);
 
-    /// <summary>A cache holds something from now on.</summary>
+    /// <summary>Registers a cache that has become non-empty.</summary>
     public void Enter(LinkedListNode<IYieldingCache> cache)
     {
         lock (listing)
@@ -84,7 +92,7 @@ public sealed class MemoryBudget(long maxBytes, Func<long> buffers)
         }
     }
 
-    /// <summary>A cache is empty.</summary>
+    /// <summary>Unregisters a cache that has become empty.</summary>
     public void Leave(LinkedListNode<IYieldingCache> cache)
     {
         lock (listing)
@@ -93,10 +101,10 @@ public sealed class MemoryBudget(long maxBytes, Func<long> buffers)
         }
     }
 
-    /// <summary>What caches hold has changed. Called under the cache's lock.</summary>
+    /// <summary>Records a change in a cache's size. Call it under the cache's lock.</summary>
     public void Count(long change) => Interlocked.Add(ref cached, change);
 
-    /// <summary>Has caches yield if there is too much. Called after an addition, outside the cache's lock.</summary>
+    /// <summary>Evicts from caches if they exceed their limit. Call it after adding to a cache, outside the cache's lock.</summary>
     public void Balance()
     {
         if (CachedBytes > MaxCachedBytes || HeldBytes > maxBytes)

@@ -2,24 +2,28 @@ using System.Buffers;
 
 namespace GoQueue.Core.Records;
 
-/// <summary>The message ids of one batch, by the order of its records. Collected while the batch is checked. Not thread-safe; whoever holds it disposes it, once.</summary>
+/// <summary>
+/// The message ids of one batch in record order, collected during validation. Not thread-safe. The owner must dispose it exactly once.
+/// </summary>
 public sealed class BatchIds : IDisposable
 {
-    /// <summary>Records of one batch with ids: a leader judges them one by one while others wait.</summary>
+    /// <summary>
+    /// The maximum number of records in a batch with ids. The leader checks them one at a time while other requests wait.
+    /// </summary>
     public const int MaxRecords = 1 << 16;
 
     private IdHash[] hashes = ArrayPool<IdHash>.Shared.Rent(16);
 
-    /// <summary>Records looked at.</summary>
+    /// <summary>The number of records examined.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Some record has an id.</summary>
+    /// <summary>Whether any record has an id.</summary>
     public bool HasAny { get; private set; }
 
-    /// <summary>None for a record without an id.</summary>
+    /// <summary>The id hash of each record, which is None for a record without an id.</summary>
     public ReadOnlySpan<IdHash> Hashes => hashes.AsSpan(0, Count);
 
-    /// <summary>The next record. An error when its id is not one, or there are too many.</summary>
+    /// <summary>Adds the next record. Returns an error if its id is invalid or there are too many records.</summary>
     public Error? Add(in Record record)
     {
         IdHash hash = IdHash.None;
@@ -36,7 +40,7 @@ public sealed class BatchIds : IDisposable
         return Add(hash);
     }
 
-    /// <summary>The next record, whose id is known. An error when there are too many.</summary>
+    /// <summary>Adds the next record by its id hash. Returns an error if there are too many records.</summary>
     public Error? Add(IdHash hash)
     {
         HasAny |= !hash.IsNone;

@@ -1,24 +1,25 @@
 namespace GoQueue.Core.Records;
 
 /// <summary>
-/// Decides whether bytes are a sound record batch. Every refusal is an <see cref="Error"/> that says what was expected and what was seen; a
-/// sound batch costs no allocation. Three depths:
+/// Validates record batches. Every failure is an <see cref="Error"/> with the expected and actual values. A valid batch needs no
+/// allocation. There are three levels:
 /// <list type="bullet">
-/// <item><see cref="Validate(ReadOnlySpan{byte}, int)"/>: a fresh batch from a client, header and CRC. The hot path.</item>
-/// <item><see cref="ValidateStored"/>: a batch from disk or from a leader, which compaction may have thinned.</item>
-/// <item><see cref="ValidateRecords(ReadOnlySpan{byte}, RecordReadLimits)"/>: also walks the records, inflating them if need be.</item>
+/// <item><see cref="Validate(ReadOnlySpan{byte}, int)"/>: the header and CRC of a new client batch. This is the hot path.</item>
+/// <item><see cref="ValidateStored"/>: a batch from disk or from a leader, which may have been compacted.</item>
+/// <item><see cref="ValidateRecords(ReadOnlySpan{byte}, RecordReadLimits)"/>: also the records, decompressed if necessary.</item>
 /// </list>
 /// </summary>
 public static class RecordBatchValidator
 {
-    /// <summary>A fresh data batch from a client: see <see cref="Validate(ReadOnlySpan{byte}, int, RecordBatchKinds)"/>.</summary>
+    /// <summary>Validates a new data batch from a client; see <see cref="Validate(ReadOnlySpan{byte}, int, RecordBatchKinds)"/>.</summary>
     public static Error? Validate(ReadOnlySpan<byte> batch, int maxBatchBytes) => Validate(batch, maxBatchBytes, RecordBatchKinds.Data);
 
     /// <summary>
-    /// Checks a fresh batch: exactly one batch and nothing behind it, within the size limit, magic 2, CRC, a supported codec, a known lane, no
-    /// reserved bits, offsets dense from 0, sane timestamps and producer fields. Records are not looked at.
+    /// Validates a new batch without parsing its records. The input must be exactly one batch within the size limit, with magic 2, a
+    /// correct CRC, a supported codec, a known priority, no reserved bits, consecutive offsets from 0, and valid timestamps and producer
+    /// fields.
     /// </summary>
-    /// <param name="batch">The bytes as received; base offset and leader epoch may hold anything, the leader overwrites them.</param>
+    /// <param name="batch">The bytes as received. The base offset and leader epoch are ignored, because the leader overwrites them.</param>
     /// <param name="maxBatchBytes">Limit on the whole batch, header included.</param>
     public static Error? Validate(ReadOnlySpan<byte> batch, int maxBatchBytes, RecordBatchKinds accepted)
     {
@@ -36,8 +37,8 @@ public static class RecordBatchValidator
     }
 
     /// <summary>
-    /// Checks a batch that a leader accepted earlier. It may be of any kind, and after compaction it may hold fewer records than offsets, down
-    /// to none at all.
+    /// Validates a batch that a leader accepted earlier. It may be of any kind. After compaction it may have fewer records than offsets, or
+    /// none.
     /// </summary>
     public static Error? ValidateStored(ReadOnlySpan<byte> batch)
     {
@@ -48,14 +49,18 @@ public static class RecordBatchValidator
     }
 
     /// <summary>
-    /// Walks the records of a batch that <see cref="Validate(ReadOnlySpan{byte}, int)"/> found sound: lengths, count, offset deltas 0 to count-1,
-    /// timestamps. Plain batches cost no allocation; compressed ones inflate into a pooled buffer under the cap.
+    /// Validates the records of a batch that passed <see cref="Validate(ReadOnlySpan{byte}, int)"/>: their lengths, count, offset deltas (0
+    /// to count-1) and timestamps. An uncompressed batch needs no allocation. A compressed batch is decompressed into a pooled buffer, up
+    /// to the limit.
     /// </summary>
     public static Error? ValidateRecords(ReadOnlySpan<byte> batch, RecordReadLimits limits) => ValidateRecords(batch, limits, UnixMillis.None, 0);
 
-    /// <summary>As the other, and refuses (InvalidArgument) a record whose timestamp is further from <paramref name="now"/> than that, before or after.</summary>
-    /// <param name="now">None: any timestamp will do.</param>
-    /// <param name="ids">Takes the message ids from the same walk; null where nobody asks for them.</param>
+    /// <summary>
+    /// Validates the records, and also rejects with InvalidArgument any record whose timestamp differs from <paramref name="now"/> by more
+    /// than the allowed difference.
+    /// </summary>
+    /// <param name="now">The current time. None accepts any timestamp.</param>
+    /// <param name="ids">Collects the message ids in the same pass. Null if they are not needed.</param>
     public static Error? ValidateRecords(ReadOnlySpan<byte> batch, RecordReadLimits limits, UnixMillis now, long maxDifferenceMillis, BatchIds? ids = null)
     {
         using RecordBatchReader reader = RecordBatchReader.Open(batch, limits, out Error? error);

@@ -3,8 +3,9 @@ using System.Text;
 namespace GoQueue.Core.Records;
 
 /// <summary>
-/// The id that a publisher gave a message, so that a repeat of it is recognised. It stands in a header of the record. It is judged, and remembered, only in batches that say so
-/// (<see cref="RecordBatchLayout.MessageIdsBit"/>): dead letters, redriven and delivered delayed messages keep the header, and are no repeats (U4).
+/// The id that a producer gives a message for deduplication. It is stored in a record header. The broker checks and remembers ids only in
+/// batches with <see cref="RecordBatchLayout.MessageIdsBit"/>. Dead-lettered, redriven and delivered delayed messages therefore keep the
+/// header without being treated as duplicates (U4).
 /// </summary>
 public static class RecordId
 {
@@ -17,7 +18,7 @@ public static class RecordId
     /// <summary>Name of the header, in UTF-8.</summary>
     public static ReadOnlySpan<byte> HeaderKey => "goqueue-message-id"u8;
 
-    /// <summary>The id of a record as it stands there, good or not. False when it has none.</summary>
+    /// <summary>Reads the id of a record without validating it. Returns false if the record has none.</summary>
     public static bool TryGet(in Record record, out ReadOnlySpan<byte> id) => TryGet(record.Headers, out id);
 
     internal static bool TryGet(RecordHeaders headers, out ReadOnlySpan<byte> id)
@@ -37,16 +38,16 @@ public static class RecordId
         return true;
     }
 
-    /// <summary>Null for a good one; else <see cref="ErrorCode.InvalidArgument"/>.</summary>
+    /// <summary>Returns null for a valid id, and otherwise <see cref="ErrorCode.InvalidArgument"/>.</summary>
     public static Error? Check(ReadOnlySpan<byte> id) => id.Length is > 0 and <= MaxBytes ? null : Refuse(id.Length);
 
-    /// <summary>As the other, of an id that is not in UTF-8 yet.</summary>
+    /// <summary>Validates an id that is given as a string.</summary>
     public static Error? Check(string id) =>
         id.Length is > 0 and <= MaxBytes / 3 ? null // no character takes more
         : id.Length > MaxBytes ? Refuse(id.Length)
         : Encoding.UTF8.GetByteCount(id) is var length && length is > 0 and <= MaxBytes ? null : Refuse(length);
 
-    /// <summary>The id in UTF-8, checked as the other does.</summary>
+    /// <summary>Validates an id and encodes it as UTF-8.</summary>
     public static Error? Check(string id, out byte[] bytes)
     {
         bytes = id.Length > MaxBytes ? [] : Encoding.UTF8.GetBytes(id);
