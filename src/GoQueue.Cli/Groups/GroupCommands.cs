@@ -21,26 +21,34 @@ internal static class GroupCommands
     {
         Command group = tree.AddGroup(
             null,
-            new Command("group", "Consumer groups: how far they are, and moving them."),
-            new CommandText("A group begins with its first consumer (`goqueue consume TOPIC --group NAME`) and keeps its place when all are gone."));
+            new Command("group", "Manage consumer groups: lag, offsets and pausing."),
+            new CommandText(
+                "A group is created when its first consumer joins (`goqueue consume TOPIC --group NAME`). It keeps its committed offsets "
+                + "after all consumers leave."));
         AddList(tree, group);
         AddDescribe(tree, group);
         AddReset(tree, group);
-        AddPause(tree, group, "pause", "Deliver nothing to a group until it is resumed; what its consumers have can still be finished.", "paused", isResume: false);
-        AddPause(tree, group, "resume", "Deliver to a paused group again.", "resumed", isResume: true);
+        AddPause(
+            tree,
+            group,
+            "pause",
+            "Pause delivery to a group. Messages that are in flight can still be acknowledged.",
+            "paused",
+            isResume: false);
+        AddPause(tree, group, "resume", "Resume delivery to a paused group.", "resumed", isResume: true);
         AddDelete(tree, group);
         GroupPrioritiesCommand.AddTo(tree, group);
         GroupFileCommands.AddTo(tree, group);
     }
 
-    public static Argument<string> Name() => new("group") { Description = "Name of the group." };
+    public static Argument<string> Name() => new("group") { Description = "Consumer group name." };
 
     private static void AddList(CommandTree tree, Command group)
     {
-        Option<string?> search = OptionOf.Text("--search", "Only those with this text in their name.", "TEXT");
+        Option<string?> search = OptionOf.Text("--search", "Show only groups whose name contains this text.", "TEXT");
         tree.Add(
             group,
-            new Command("list", "List the groups with their consumer lag.") { search },
+            new Command("list", "List consumer groups with their lag.") { search },
             new CommandText(
                 "LAG counts the unacknowledged messages in all partitions of the group's topics. "
                 + "A + after the number means that some partitions are unavailable, so the lag may be higher. "
@@ -80,11 +88,11 @@ internal static class GroupCommands
         Argument<string> name = Name();
         tree.Add(
             group,
-            new Command("describe", "Show the members of a group, how far it is behind in every partition, and why partitions last moved.") { name },
+            new Command("describe", "Show a group's members, its lag per partition and the reason for its last rebalance.") { name },
             new CommandText(
-                "LAG counts the messages that are not done, those in work (IN-FLIGHT) among them; AGE is that of the oldest.",
-                ("goqueue group describe billing", "who reads what, and how far behind"),
-                ("goqueue group describe billing -o json | jq '[.partitions[].lag] | add'", "the lag as one number")),
+                "LAG is the number of unacknowledged messages, including those in flight (IN-FLIGHT). AGE is the age of the oldest one.",
+                ("goqueue group describe billing", "show partition assignments and consumer lag"),
+                ("goqueue group describe billing -o json | jq '[.partitions[].lag] | add'", "print the total lag")),
             session => session.WithClientAsync(async client =>
             {
                 session.Results.Write(GroupResult.OfOne(await client.Groups.DescribeAsync(session.Get(name), session.Cancel)));
@@ -96,19 +104,28 @@ internal static class GroupCommands
     {
         Argument<string> name = Name();
         Argument<string> topic = tree.ExistingTopic();
-        Option<string?> to = OptionOf.Text("--to", "Where to go on: earliest, latest, or an offset.", "OFFSET");
-        Option<string?> time = OptionOf.Text("--to-time", "Go on with the first message at or after this time: RFC 3339, ms since 1970, or -1h.", "TIME");
-        Option<long?> partition = OptionOf.Whole("--partition", ["-p"], "Only this partition.", "NUMBER", 0, int.MaxValue);
-        Option<bool> dryRun = OptionOf.Flag("--dry-run", "Only show what would change.");
-        Option<string?> file = OptionOf.Text("--file", "Do exactly what a dry run has shown, as --dry-run -o json prints it, or nothing when the group stands elsewhere by now; - for standard input.", "PATH");
+        Option<string?> to = OptionOf.Text("--to", "New committed offset: earliest, latest, or a number.", "OFFSET");
+        Option<string?> time = OptionOf.Text(
+            "--to-time", "Reset to the first message at or after this time: RFC 3339, Unix milliseconds, or relative (-1h).", "TIME");
+        Option<long?> partition = OptionOf.Whole("--partition", ["-p"], "Reset only this partition.", "NUMBER", 0, int.MaxValue);
+        Option<bool> dryRun = OptionOf.Flag("--dry-run", "Show the planned changes without applying them.");
+        Option<string?> file = OptionOf.Text(
+            "--file",
+            "Apply a plan written by --dry-run -o json; - for standard input. Fails if the committed offsets have changed since.",
+            "PATH");
         tree.Add(
             group,
-            new Command("reset-offsets", "Move a group to another place in a topic.") { name, topic, to, time, partition, dryRun, file },
+            new Command("reset-offsets", "Reset the committed offsets of a group in a topic.")
+            {
+                name, topic, to, time, partition, dryRun, file,
+            },
             new CommandText(
-                "Going back delivers messages again that were done; going forward leaves out messages that were not. Look first with --dry-run. A group with members is moved by such a plan only: they go on from there.",
-                ("goqueue group reset-offsets billing orders --to earliest --dry-run", "what would change if everything came again"),
-                ("goqueue group reset-offsets billing orders --to-time -2h", "the last two hours again"),
-                ("goqueue group reset-offsets billing orders --file plan.json", "as a plan says; the group may be in use")),
+                "Resetting backwards redelivers acknowledged messages. Resetting forwards skips unprocessed messages. Preview the change "
+                + "with --dry-run. A group with active members can be reset only with --file; its members then resume from the new "
+                + "offsets.",
+                ("goqueue group reset-offsets billing orders --to earliest --dry-run", "preview a full replay"),
+                ("goqueue group reset-offsets billing orders --to-time -2h", "replay the last two hours"),
+                ("goqueue group reset-offsets billing orders --file plan.json", "apply a saved plan, even if the group is active")),
             session => session.WithClientAsync(async client =>
             {
                 session.Exclusive(to, time);
@@ -120,7 +137,7 @@ internal static class GroupCommands
                     }
 
                     session.Results.Write(GroupResult.OfMoves(await client.Groups.ResetOffsetsAsync(session.Get(name), session.Get(topic), await GroupFileCommands.ReadPlanAsync(session, path), session.Cancel)));
-                    session.Notices.Say($"group {session.Get(name)} goes on from there");
+                    session.Notices.Say($"offsets of group {session.Get(name)} reset");
                     return ExitCode.Ok;
                 }
 
@@ -128,7 +145,7 @@ internal static class GroupCommands
                 IReadOnlyList<PositionMove> moves = await client.Groups.ResetOffsetsAsync(
                     session.Get(name), session.Get(topic), Target(session, session.Get(to), session.Get(time)), (int?)session.Get(partition), isDry, session.Cancel);
                 session.Results.Write(GroupResult.OfMoves(moves));
-                session.Notices.Say(isDry ? "nothing was changed: this is what it would do" : $"group {session.Get(name)} goes on from there");
+                session.Notices.Say(isDry ? "dry run: nothing was changed" : $"offsets of group {session.Get(name)} reset");
                 return ExitCode.Ok;
             }));
     }
@@ -136,12 +153,12 @@ internal static class GroupCommands
     private static void AddDelete(CommandTree tree, Command group)
     {
         Argument<string> name = Name();
-        Command command = new("delete", "Forget a group without members, with its place in every topic.") { name };
+        Command command = new("delete", "Delete a group that has no members, including its committed offsets.") { name };
         PlanOptions plans = PlanOptions.Of(command);
         tree.Add(
             group,
             command,
-            new CommandText(string.Empty, ("goqueue group delete billing --dry-run", "the places that would be forgotten")),
+            new CommandText(string.Empty, ("goqueue group delete billing --dry-run", "show the offsets that would be deleted")),
             session => session.WithClientAsync(async client =>
             {
                 if (!PlanOptions.Show(session, await client.Groups.DeleteAsync(plans.Ask(session, new GroupsDeleteRequest { Group = session.Get(name) }), session.Cancel)))
@@ -159,8 +176,10 @@ internal static class GroupCommands
         ("earliest" or "beginning", _) => StartPosition.Earliest,
         ("latest" or "end", _) => StartPosition.Latest,
         ({ } text, _) when long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long offset) => StartPosition.AtOffset(offset),
-        (null, null) => throw CommandFailure.Usage("it is not said where to go on", "add --to earliest, --to latest, --to OFFSET or --to-time TIME"),
-        _ => throw CommandFailure.Usage($"'{to}' (--to) is not a place", "use earliest, latest or an offset; for a time --to-time"),
+        (null, null) =>
+            throw CommandFailure.Usage("no target offset specified", "add --to earliest, --to latest, --to OFFSET or --to-time TIME"),
+        _ => throw CommandFailure.Usage(
+            $"'{to}' (--to) is not a valid offset", "use earliest, latest or a number; to reset to a time, use --to-time"),
     };
 
     private static void AddPause(CommandTree tree, Command group, string command, string description, string done, bool isResume)

@@ -25,17 +25,21 @@ internal static class GroupFileCommands
         Argument<string> name = GroupCommands.Name();
         tree.Add(
             group,
-            new Command("export", "Print the place of a group in every partition, as JSON.") { name },
+            new Command("export", "Export the committed offsets of a group as JSON.") { name },
             new CommandText(
-                "It is the place before which everything is done. What is done behind it, out of order, comes again when it is imported.",
-                ("goqueue group export billing > billing.json", "keep the place"),
-                ("goqueue group export billing | goqueue --context other group import billing", "take it to another cluster with a copy of the topics")),
+                "Every message before a committed offset has been acknowledged. Later messages that were acknowledged out of order are "
+                + "redelivered after an import.",
+                ("goqueue group export billing > billing.json", "save the offsets to a file"),
+                ("goqueue group export billing | goqueue --context other group import billing",
+                    "copy the offsets to another cluster that has a copy of the topics")),
             session => session.WithClientAsync(async client =>
             {
                 ConsumerGroupDescription known = await client.Groups.DescribeAsync(session.Get(name), session.Cancel);
                 if (known.Positions.FirstOrDefault(position => position.Error is not null) is { } missing)
                 {
-                    throw CommandFailure.Refused($"the place in partition {missing.Partition} is not known now: {missing.Error}", "repeat when its leader is back");
+                    throw CommandFailure.Refused(
+                        $"the committed offset of partition {missing.Partition} is unavailable: {missing.Error}",
+                        "retry when the partition has a leader");
                 }
 
                 JsonArray positions = [.. known.Positions.Where(position => position.Committed is not null).Select(position => (JsonNode)new JsonObject
@@ -55,13 +59,17 @@ internal static class GroupFileCommands
         Option<string?> file = OptionOf.Text("--file", "Read this file instead of standard input.", "FILE");
         tree.Add(
             group,
-            new Command("import", "Give a group without members the place that an export says; makes the group when there is none.") { name, file },
-            new CommandText("A place only moves forwards; to go back use reset-offsets.", ("goqueue group import billing --file billing.json", "from a file")),
+            new Command("import", "Import committed offsets into a group without members, creating the group if necessary.") { name, file },
+            new CommandText(
+                "An import only moves offsets forwards. To move them backwards, use reset-offsets.",
+                ("goqueue group import billing --file billing.json", "import offsets from a file")),
             session => session.WithClientAsync(async client =>
             {
                 (ConsumerGroupType type, Dictionary<PartitionName, long> positions) = await ReadAsync(session, session.Get(file));
                 await client.Groups.CommitAsync(session.Get(name), positions, type, session.Cancel);
-                session.Notices.Say($"group {session.Get(name)} has its place in {positions.Count} {(positions.Count == 1 ? "partition" : "partitions")}");
+                session.Notices.Say(
+                    $"group {session.Get(name)}: imported offsets for {positions.Count} "
+                    + $"{(positions.Count == 1 ? "partition" : "partitions")}");
                 return ExitCode.Ok;
             }));
     }
@@ -77,7 +85,9 @@ internal static class GroupFileCommands
         }
         catch (JsonException e)
         {
-            throw CommandFailure.Usage($"{path} is not a plan: {e.Message}", "make one with `goqueue group reset-offsets GROUP TOPIC --to earliest --dry-run -o json > plan.json`");
+            throw CommandFailure.Usage(
+                $"{path} is not a valid plan: {e.Message}",
+                "create one with `goqueue group reset-offsets GROUP TOPIC --to earliest --dry-run -o json > plan.json`");
         }
     }
 
@@ -98,7 +108,11 @@ internal static class GroupFileCommands
         }
         catch (Exception wrong) when (wrong is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
         {
-            throw new CommandFailure(ExitCode.Usage, $"{path ?? "standard input"} is not what `goqueue group export` prints: {wrong.Message}", "export the group again", wrong);
+            throw new CommandFailure(
+                ExitCode.Usage,
+                $"{path ?? "standard input"} is not valid output of `goqueue group export`: {wrong.Message}",
+                "export the group again",
+                wrong);
         }
     }
 }

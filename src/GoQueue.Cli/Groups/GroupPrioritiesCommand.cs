@@ -15,11 +15,13 @@ internal static class GroupPrioritiesCommand
     public static void AddTo(CommandTree tree, Command group)
     {
         Argument<string> topic = tree.ExistingTopic();
-        Option<string?> name = OptionOf.Text("--group", "Only for this group. Default: every group that reads the topic.", "GROUP");
+        Option<string?> name = OptionOf.Text("--group", "Show only this group. Default: all groups that consume the topic.", "GROUP");
         tree.Add(
             group,
-            new Command("priorities", "Show what waits of each priority in a topic, what is in work, and how fast it is delivered.") { topic, name },
-            new CommandText("Where no group reads, all messages wait.", ("goqueue group priorities orders --group billing", "whether urgent orders wait")),
+            new Command("priorities", "Show the ready and in-flight messages and the delivery rate of each priority.") { topic, name },
+            new CommandText(
+                "If no group consumes the topic, all messages count as ready.",
+                ("goqueue group priorities orders --group billing", "check for a backlog of high-priority orders")),
             session => session.WithClientAsync(async client =>
             {
                 session.Results.Write(ToResult(await client.Groups.GetPrioritiesAsync(session.Get(topic), session.Get(name), session.Cancel)));

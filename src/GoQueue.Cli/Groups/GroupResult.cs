@@ -44,7 +44,7 @@ internal static class GroupResult
             .Add("lag", LagText(group.Positions));
         foreach (ConsumerGroupPosition position in group.Positions.Where(static position => position.DeadLetterError is not null))
         {
-            facts.Add("no dead letters", $"{position.Partition}: {position.DeadLetterError}");
+            facts.Add("dead-letter error", $"{position.Partition}: {position.DeadLetterError}");
         }
 
         ResultTable members = new("MEMBER", "INSTANCE", "HOST", "CLIENT", "PARTITIONS");

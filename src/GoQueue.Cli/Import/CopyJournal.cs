@@ -69,7 +69,9 @@ internal sealed class CopyJournal(GoQueueClient client, string source)
     {
         if (await client.Admin.CountMessagesAsync(Topic, 0, cancel) != entries)
         {
-            throw CommandFailure.Refused($"another import has written into {Topic} since this one began", "let one of them run at a time; each goes on where the last one ended");
+            throw CommandFailure.Refused(
+                $"another import has written to {Topic} since this one started",
+                "run one import at a time; each resumes where the previous one stopped");
         }
     }
 
@@ -126,7 +128,10 @@ internal sealed class CopyJournal(GoQueueClient client, string source)
         catch (Exception wrong) when (wrong is JsonException or KeyNotFoundException or InvalidOperationException or FormatException or IndexOutOfRangeException)
         {
             throw CommandFailure.Refused(
-                $"the message at offset {message.Offset} of topic {Topic} was not written by an import: {wrong.Message}", $"keep that topic for imports; without what it says an import begins anew (`goqueue topic delete {Topic}`)", wrong);
+                $"the message at offset {message.Offset} of topic {Topic} was not written by an import: {wrong.Message}",
+                $"reserve that topic for imports; if you delete it (`goqueue topic delete {Topic}`), the next import starts from the "
+                + $"beginning",
+                wrong);
         }
     }
 }

@@ -44,11 +44,13 @@ internal sealed class Import(Session session, GoQueueClient client, KafkaSource 
     private async Task ShowPlanAsync()
     {
         Dictionary<string, int> here = (await client.Admin.ListTopicsAsync(session.Cancel)).ToDictionary(static topic => topic.Name, static topic => topic.Partitions.Count, StringComparer.Ordinal);
-        ResultTable table = new ResultTable("TOPIC", "PARTITIONS", "HERE").AlignRight("PARTITIONS");
+        ResultTable table = new ResultTable("TOPIC", "PARTITIONS", "DESTINATION").AlignRight("PARTITIONS");
         JsonArray list = [];
         foreach ((string name, int partitions) in topics)
         {
-            string state = !here.TryGetValue(name, out int count) ? "will be made" : count >= partitions ? "is there" : $"has {Text(count)} partitions only";
+            string state = !here.TryGetValue(name, out int count)
+                ? "will be created"
+                : count >= partitions ? "exists" : $"has only {Text(count)} partitions";
             table.Add(name, Text(partitions), state);
             list.Add((JsonNode)new JsonObject { ["topic"] = name, ["partitions"] = partitions, ["here"] = here.ContainsKey(name) ? count : null });
         }
@@ -61,7 +63,7 @@ internal sealed class Import(Session session, GoQueueClient client, KafkaSource 
         try
         {
             await client.Admin.CreateTopicAsync(name, partitions, await source.SettingsOfAsync(name), session.Cancel);
-            session.Notices.Detail($"topic {name} made with {partitions} partitions");
+            session.Notices.Detail($"topic {name} created with {partitions} partitions");
         }
         catch (GoQueueException there) when (there.Code == ErrorCode.TopicAlreadyExists)
         {
@@ -69,7 +71,8 @@ internal sealed class Import(Session session, GoQueueClient client, KafkaSource 
             if (known.Partitions.Count < partitions)
             {
                 throw CommandFailure.Refused(
-                    $"topic {name} has {known.Partitions.Count} partitions here and {partitions} in Kafka", $"goqueue topic add-partitions {name} --total {partitions}, or leave it out with --topics");
+                    $"topic {name} has {known.Partitions.Count} partitions here and {partitions} in Kafka",
+                    $"run `goqueue topic add-partitions {name} --total {partitions}`, or exclude the topic with --topics");
             }
         }
     }

@@ -17,22 +17,38 @@ internal static class ImportCommands
 
     public static void AddTo(CommandTree tree)
     {
-        Command group = tree.AddGroup(null, new Command("import", "Copy topics and consumer groups from another system."), CommandText.None);
-        Argument<string> servers = new("servers") { Description = "Some nodes of the Kafka cluster, HOST:PORT separated by commas." };
-        Option<string?> topics = OptionOf.Text("--topics", "Only these, separated by commas; * stands for anything. Default all but those that Kafka keeps for itself.", "NAMES");
-        Option<string?> groups = OptionOf.Text("--groups", "Only these, separated by commas; * stands for anything, none for none. Default all.", "NAMES");
-        Option<string?> settings = OptionOf.Text("--kafka-config", "A file with settings of the Kafka client, key=value on each line: security.protocol, sasl.mechanisms, sasl.username, sasl.password, ssl.ca.location.", "FILE");
-        Option<string?> name = OptionOf.Text("--source", "A name for the Kafka cluster, by which the next import finds how far this one came. Default the id that the cluster has.", "NAME");
-        Option<bool> follow = OptionOf.Flag("--follow", "Go on with what is written there until it is stopped (Ctrl-C), so that consumers and producers can move one after the other.");
-        Option<bool> dryRun = OptionOf.Flag("--dry-run", "Only show what would be copied.");
+        Command group = tree.AddGroup(
+            null, new Command("import", "Import topics and consumer groups from another system."), CommandText.None);
+        Argument<string> servers = new("servers")
+        {
+            Description = "Bootstrap servers of the Kafka cluster, as a comma-separated list of HOST:PORT.",
+        };
+        Option<string?> topics = OptionOf.Text(
+            "--topics", "Comma-separated topics to import; * is a wildcard. Default: all except Kafka's internal topics.", "NAMES");
+        Option<string?> groups = OptionOf.Text(
+            "--groups", "Comma-separated groups to import; * is a wildcard, and none imports no groups. Default: all.", "NAMES");
+        Option<string?> settings = OptionOf.Text(
+            "--kafka-config",
+            "File with Kafka client settings, one key=value per line: security.protocol, sasl.mechanisms, sasl.username, sasl.password, "
+            + "ssl.ca.location.",
+            "FILE");
+        Option<string?> name = OptionOf.Text(
+            "--source", "Name under which the import progress of this Kafka cluster is stored. Default: its cluster ID.", "NAME");
+        Option<bool> follow = OptionOf.Flag(
+            "--follow", "Keep copying new messages until Ctrl-C, so that you can migrate consumers and producers gradually.");
+        Option<bool> dryRun = OptionOf.Flag("--dry-run", "Show what would be copied without copying it.");
         tree.Add(
             group,
-            new Command("kafka", "Copy topics of a Kafka cluster with keys, headers and times, and the places of its groups.") { servers, topics, groups, settings, name, follow, dryRun },
+            new Command("kafka", "Copy Kafka topics, including keys, headers and timestamps, and consumer group offsets.")
+            {
+                servers, topics, groups, settings, name, follow, dryRun,
+            },
             new CommandText(
-                "Each message is copied once, into the partition of the same number, however often the import is stopped or fails: run it again, and it goes on. Groups go on at the copy of the message that they would read next. "
-                + "Topics that are not there are made with the settings that they have in Kafka. How to move a system: docs/kafka.md.",
-                ("goqueue import kafka old:9092 --dry-run", "what there is"),
-                ("goqueue import kafka old:9092 --topics 'orders*' --follow", "and keep the copy up to date until everybody has moved")),
+                "Each message is copied exactly once to the partition with the same number. If the import stops or fails, run it again to "
+                + "resume. Committed offsets are translated, so each group resumes at the copy of its next message. Missing topics are "
+                + "created with their Kafka settings. See docs/kafka.md for the migration procedure.",
+                ("goqueue import kafka old:9092 --dry-run", "list the topics that would be copied"),
+                ("goqueue import kafka old:9092 --topics 'orders*' --follow", "keep the copy up to date until all clients have migrated")),
             session => session.WithClientAsync(async client =>
             {
                 Dictionary<string, string> config = session.Get(settings) is { } path ? KafkaSource.ReadSettings(await InputFiles.ReadTextAsync(path, session.Streams.Input, session.Cancel), path) : [];
@@ -42,7 +58,8 @@ internal static class ImportCommands
                     IReadOnlyList<(string Name, int Partitions)> wanted = source.Topics(Names(session.Get(topics)));
                     if (wanted.Count == 0)
                     {
-                        throw CommandFailure.Refused($"{session.Get(servers)} has no such topic", "see what it has with --dry-run and without --topics");
+                        throw CommandFailure.Refused(
+                            $"no matching topics on {session.Get(servers)}", "list its topics with --dry-run and without --topics");
                     }
 
                     Import import = new(session, client, source, session.Get(name) ?? await source.IdentifyAsync(), wanted, session.Get(groups) is "none" ? [] : Names(session.Get(groups)));
@@ -51,7 +68,11 @@ internal static class ImportCommands
                 }
                 catch (KafkaException failure)
                 {
-                    throw CommandFailure.Refused($"the Kafka cluster at {session.Get(servers)}: {failure.Error.Reason}", "check the address, and the login with --kafka-config; --verbose says more. Run it again, and it goes on", failure);
+                    throw CommandFailure.Refused(
+                        $"error from the Kafka cluster at {session.Get(servers)}: {failure.Error.Reason}",
+                        "check the address and the credentials in --kafka-config (--verbose shows details), then run the import again to "
+                        + "resume",
+                        failure);
                 }
             }));
     }

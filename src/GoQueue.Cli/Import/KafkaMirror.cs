@@ -50,7 +50,7 @@ internal sealed class KafkaMirror(GoQueueClient client, KafkaSource source, stri
                     throw;
                 }
 
-                say($"{failure.Message}; going on with what is committed");
+                say($"{failure.Message}; resuming from the last committed transaction");
                 await Task.Delay(Between, stop);
             }
         }

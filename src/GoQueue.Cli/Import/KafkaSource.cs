@@ -29,7 +29,9 @@ internal sealed class KafkaSource : IDisposable
         }
         catch (Exception wrong) when (wrong is InvalidOperationException or ArgumentException or KafkaException)
         {
-            throw CommandFailure.Usage($"the settings for the Kafka client are not understood: {wrong.Message}", "they are those of librdkafka, for example security.protocol, sasl.mechanisms, sasl.username and ssl.ca.location");
+            throw CommandFailure.Usage(
+                $"invalid Kafka client settings: {wrong.Message}",
+                "use librdkafka settings, for example security.protocol, sasl.mechanisms, sasl.username and ssl.ca.location");
         }
     }
 
@@ -49,7 +51,9 @@ internal sealed class KafkaSource : IDisposable
             int equals = line.IndexOf('=', StringComparison.Ordinal);
             if (equals <= 0)
             {
-                throw CommandFailure.Usage(string.Create(CultureInfo.InvariantCulture, $"line {i + 1} of {path} is no setting"), "write key=value on each line, for example security.protocol=SASL_SSL");
+                throw CommandFailure.Usage(
+                    string.Create(CultureInfo.InvariantCulture, $"line {i + 1} of {path} is not a valid setting"),
+                    "write key=value on each line, for example security.protocol=SASL_SSL");
             }
 
             settings[line[..equals].TrimEnd()] = line[(equals + 1)..].TrimStart();
@@ -99,7 +103,7 @@ internal sealed class KafkaSource : IDisposable
         }
         catch (KafkaException failure)
         {
-            log($"the settings of {topic} are not known: {failure.Message}");
+            log($"cannot read the settings of {topic}: {failure.Message}");
             return same;
         }
     }

@@ -44,7 +44,11 @@ internal sealed class DelayedSending(Session session, GoQueueClient client, stri
         catch (GoQueueException refused) when (reports.Count > 0)
         {
             CommandFailure translated = FailureTranslation.OfServer(refused, session.Server);
-            throw new CommandFailure(ExitCode.PartlyDone, $"{reports.Count} messages were taken, then: {translated.Message}", translated.Next, refused);
+            throw new CommandFailure(
+                ExitCode.PartlyDone,
+                $"failed after {reports.Count} messages were accepted: {translated.Message}",
+                translated.Next,
+                refused);
         }
 
         string time = at is { } instant ? $"at {InstantText.Format(instant.ToUnixTimeMilliseconds())}" : $"after {DurationText.Format(after)}";
@@ -52,7 +56,9 @@ internal sealed class DelayedSending(Session session, GoQueueClient client, stri
         int repeated = reports.Count(static report => report.IsDuplicate);
         if (repeated > 0)
         {
-            session.Notices.Say($"{(reports.Count == 1 ? "it was" : repeated == 1 ? "1 of them was" : $"{repeated} of them were")} there already, and {(repeated == 1 ? "keeps its" : "keep their")} time");
+            session.Notices.Say(
+                $"{(reports.Count == 1 ? "it was" : repeated == 1 ? "1 of them was" : $"{repeated} of them were")} already scheduled and "
+                + $"{(repeated == 1 ? "keeps its original" : "keep their original")} delivery time");
         }
 
         if (session.Format != OutputFormat.Table)
@@ -67,7 +73,9 @@ internal sealed class DelayedSending(Session session, GoQueueClient client, stri
         {
             if (scheduleKey is not null && next.Count + reports.Count > 1)
             {
-                throw CommandFailure.Usage("a schedule key names one message", "send the others without --schedule-key, or with keys of their own");
+                throw CommandFailure.Usage(
+                    "--schedule-key requires exactly one message",
+                    "send the other messages without --schedule-key, or with their own keys");
             }
 
             if (next.Count > 0)

@@ -35,8 +35,8 @@ internal sealed class JsonLines(InputFiles files, TimeProvider time) : MessageSo
         catch (JsonException wrong)
         {
             throw CommandFailure.Refused(
-                $"{line} is not JSON: {wrong.Message.Split(" LineNumber:")[0].TrimEnd('.')}",
-                "write every message on a line of its own, as `jq -c .` does (`jq -c '.[]'` for a list); lines that are no JSON go without --input json",
+                $"{line} is not valid JSON: {wrong.Message.Split(" LineNumber:")[0].TrimEnd('.')}",
+                "put each message on its own line, as `jq -c .` does (`jq -c '.[]'` for an array); to send plain lines, omit --input json",
                 wrong);
         }
     }

@@ -27,8 +27,9 @@ internal static class JsonMessage
         catch (Exception wrong) when (wrong is FormatException or InvalidOperationException or ArgumentOutOfRangeException)
         {
             throw CommandFailure.Refused(
-                $"{origin} is not a message: {wrong.Message}",
-                "write it like {\"key\":\"customer-1\",\"value\":\"hello\",\"headers\":{\"trace\":\"abc\"}}; whole lines are sent without --input json",
+                $"{origin} is not a valid message: {wrong.Message}",
+                "use the form {\"key\":\"customer-1\",\"value\":\"hello\",\"headers\":{\"trace\":\"abc\"}}; to send each line as a value, "
+                + "omit --input json",
                 wrong);
         }
     }
@@ -37,7 +38,7 @@ internal static class JsonMessage
     {
         if (document.ValueKind != JsonValueKind.Object)
         {
-            throw new FormatException($"it is {Describe(document)}, expected an object");
+            throw new FormatException($"expected an object, but found {Describe(document)}");
         }
 
         OutgoingMessage message = default;
@@ -48,7 +49,7 @@ internal static class JsonMessage
             string part = name.Replace("base64", string.Empty, StringComparison.Ordinal);
             if (!seen.Add(part))
             {
-                throw new FormatException($"it has a second '{field.Name}'");
+                throw new FormatException($"duplicate field '{field.Name}'");
             }
 
             message = name switch
@@ -62,11 +63,15 @@ internal static class JsonMessage
                 "messageid" => message with { MessageId = field.Value.GetString() },
                 "priority" => message with { Priority = ReadPriority(field.Value) },
                 _ when Places.Contains(field.Name, StringComparer.OrdinalIgnoreCase) => message,
-                _ => throw new FormatException($"it has a field '{field.Name}', which is not known; known are key, keyBase64, value, valueBase64, headers, timestamp, messageId and priority"),
+                _ => throw new FormatException(
+                    $"unknown field '{field.Name}'; valid fields are key, keyBase64, value, valueBase64, headers, timestamp, messageId and "
+                    + $"priority"),
             };
         }
 
-        return seen.Contains("value") ? message : throw new FormatException("it has neither value nor valueBase64 (\"value\": null is a tombstone)");
+        return seen.Contains("value")
+            ? message
+            : throw new FormatException("value or valueBase64 is required (use \"value\": null for a tombstone)");
     }
 
     /// <summary>The bytes of a string, none for null, anything else as JSON without blanks.</summary>
@@ -109,7 +114,7 @@ internal static class JsonMessage
         string text = value.ToString();
         return (value.ValueKind == JsonValueKind.Number && value.TryGetInt64(out long millis)) || InstantText.TryParse(text, now, out millis)
             ? DateTimeOffset.FromUnixTimeMilliseconds(millis)
-            : throw new FormatException($"its timestamp '{text}' is not {InstantText.Expected}");
+            : throw new FormatException($"timestamp '{text}' is not {InstantText.Expected}");
     }
 
     private static PriorityLane ReadPriority(JsonElement value)
@@ -122,7 +127,7 @@ internal static class JsonMessage
             }
         }
 
-        throw new FormatException($"its priority '{value}' is none of {string.Join(", ", PriorityText.All.Select(known => known.Word))}");
+        throw new FormatException($"priority '{value}' is not one of {string.Join(", ", PriorityText.All.Select(known => known.Word))}");
     }
 
     private static string Describe(JsonElement value) => value.ValueKind switch

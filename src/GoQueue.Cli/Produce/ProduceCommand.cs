@@ -26,7 +26,7 @@ internal sealed class ProduceCommand
     public static void AddTo(CommandTree tree)
     {
         ProduceCommand produce = new(tree);
-        Command command = new("produce", "Send messages: lines of standard input, texts, files.") { produce.topic };
+        Command command = new("produce", "Publish messages from standard input, arguments or files.") { produce.topic };
         foreach (Option option in produce.options.All)
         {
             command.Options.Add(option);
@@ -36,23 +36,27 @@ internal sealed class ProduceCommand
             null,
             command,
             new CommandText(
-                "Every line of standard input is a message; an empty line is an empty message. Lines are text: they are stored as UTF-8 without returns and byte-order marks, and "
-                + "what is no text is refused with its line; --raw sends them byte for byte. Files that are read line by line are checked whole before anything is sent. "
-                + "--input json takes what `goqueue consume -o json` and the REST interface print: key or keyBase64, value or valueBase64 (a value that is no string is stored as JSON), "
-                + "headers, timestamp, messageId and priority; topic, partition and offset only say where a message was. "
-                + "--input csv takes a table with names in its first row, separated by commas, semicolons or tabs: every further row is a message, a JSON object of its cells as text. "
-                + "At the end it says how many messages were acknowledged (with -o json on standard output). "
-                + "It stops at the first message that is refused for good: exit code 1 when none was acknowledged before, else 4.",
-                ("seq 1 1000 | goqueue produce orders", "a thousand messages"),
-                ("goqueue produce orders -m hello -m world --key customer-1 --header trace=abc", "two messages of one key"),
-                ("goqueue produce prices --file prices.tsv --lines --key-separator '\\t'", "keys from the first column"),
-                ("goqueue consume orders -o json | goqueue produce copy --input json", "copy messages with keys, headers and times"),
-                ("goqueue produce products --input csv --file products.csv --key-column sku", "the rows of a spreadsheet"),
-                ("goqueue produce orders --file orders.txt --lines --message-id import-17", "may be repeated when it broke off: nothing is stored twice"),
-                ("goqueue produce images --file cat.jpg --key cat", "a file as one message"),
-                ("goqueue produce prices --key old-product --tombstone", "let compaction forget a key"),
-                ("goqueue produce orders -m 'remind them' --delay 24h", "nobody sees it before tomorrow (see goqueue delayed)"),
-                ("goqueue produce orders --count 100000 --rate 5000", "some load (see goqueue bench for measuring)")),
+                "Each line of standard input is one message, and an empty line is an empty message. Lines are stored as UTF-8 without "
+                + "carriage returns or byte order marks. Invalid text is rejected with its line number; use --raw to send the bytes "
+                + "unchanged. Files that are read line by line are validated completely before anything is sent.\n\n"
+                + "--input json accepts the output of `goqueue consume -o json` and the REST API: key or keyBase64, value or valueBase64, "
+                + "headers, timestamp, messageId and priority. A value that is not a string is stored as JSON. The fields topic, partition "
+                + "and offset are ignored.\n\n"
+                + "--input csv accepts a table with a header row, separated by commas, semicolons or tabs. Each further row becomes a JSON "
+                + "object whose values are strings.\n\n"
+                + "The command reports the number of acknowledged messages (on standard output with -o json). It stops at the first "
+                + "permanent error, with exit code 1 if no message was acknowledged and 4 otherwise.",
+                ("seq 1 1000 | goqueue produce orders", "publish 1,000 messages"),
+                ("goqueue produce orders -m hello -m world --key customer-1 --header trace=abc", "publish two messages with the same key"),
+                ("goqueue produce prices --file prices.tsv --lines --key-separator '\\t'", "take the keys from the first column"),
+                ("goqueue consume orders -o json | goqueue produce copy --input json", "copy messages with keys, headers and timestamps"),
+                ("goqueue produce products --input csv --file products.csv --key-column sku", "publish the rows of a spreadsheet"),
+                ("goqueue produce orders --file orders.txt --lines --message-id import-17",
+                    "publish idempotently, so that a retry within the deduplication window stores no duplicates"),
+                ("goqueue produce images --file cat.jpg --key cat", "publish a file as one message"),
+                ("goqueue produce prices --key old-product --tombstone", "delete a key from a compacted topic"),
+                ("goqueue produce orders -m 'remind them' --delay 24h", "deliver a message in 24 hours (see goqueue delayed)"),
+                ("goqueue produce orders --count 100000 --rate 5000", "generate load (use goqueue bench for measurements)")),
             session => session.WithClientAsync(client => produce.RunAsync(session, client)));
     }
 
@@ -85,7 +89,7 @@ internal sealed class ProduceCommand
             bool typed = source.Total is null && session.Streams.InputIsTerminal && !session.IsGiven(options.Files);
             if (typed)
             {
-                session.Notices.Say("reading messages from the terminal, one a line; Ctrl-D ends");
+                session.Notices.Say("reading messages from the terminal, one per line; press Ctrl-D to finish");
             }
 
             try
@@ -142,7 +146,7 @@ internal sealed class ProduceCommand
 
     private ExitCode Report(Session session, DeliveryTally tally, TimeSpan elapsed, Exception? failure)
     {
-        string acks = session.Get(options.Acks) == ProducerAcks.None ? "handed over without an acknowledgement" : "acknowledged";
+        string acks = session.Get(options.Acks) == ProducerAcks.None ? "sent without acknowledgement" : "acknowledged";
         string where = Places(tally.Partitions.Where(static partition => partition.New.IsKnown).Select(static partition => $"partition {partition.Partition}: {partition.New}"));
         where = session.Get(options.Acks) == ProducerAcks.None ? Places(tally.Partitions.Select(static partition => $"{partition.Count} to partition {partition.Partition}")) : where;
         if (tally.Acknowledged > 0 || failure is null or OperationCanceledException)
@@ -156,7 +160,7 @@ internal sealed class ProduceCommand
         {
             string repeated = Places(tally.Partitions.Where(static partition => partition.Repeated.IsKnown).Select(static partition => $"partition {partition.Partition}: {partition.Repeated}"));
             string which = tally.Acknowledged == 1 ? "it was" : tally.Duplicates == 1 ? "1 of them was" : $"{tally.Duplicates} of them were";
-            session.Notices.Say($"{which} there already{repeated}");
+            session.Notices.Say($"{which} already stored{repeated}");
         }
 
         if (session.Format != OutputFormat.Table)

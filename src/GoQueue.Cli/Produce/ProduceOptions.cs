@@ -17,63 +17,101 @@ internal sealed class ProduceOptions
 
     private static readonly (string Word, CompressionCodec Value)[] CompressionWords = [("none", CompressionCodec.None), ("gzip", CompressionCodec.Gzip), ("snappy", CompressionCodec.Snappy), ("lz4", CompressionCodec.Lz4), ("zstd", CompressionCodec.Zstd)];
 
-    public Option<string[]> Messages { get; } = OptionOf.Texts("--message", ["-m"], "Send this text instead of standard input.", "TEXT");
+    public Option<string[]> Messages { get; } = OptionOf.Texts(
+        "--message", ["-m"], "Publish this text instead of reading standard input.", "TEXT");
 
-    public Option<string[]> Files { get; } = OptionOf.Texts("--file", ["-f"], "Send this file as one message; - is standard input.", "FILE");
+    public Option<string[]> Files { get; } = OptionOf.Texts(
+        "--file", ["-f"], "Publish this file as one message; - for standard input.", "FILE");
 
-    public Option<bool> Lines { get; } = OptionOf.Flag("--lines", "With --file: every line of it is a message.");
+    public Option<bool> Lines { get; } = OptionOf.Flag("--lines", "With --file: publish each line as a message.");
 
     public Option<InputForm?> Form { get; } = OptionOf.Choice(
         "--input",
         [],
-        "What standard input and files hold: a message a line, messages as JSON lines, or a table with a message a row. Default lines; a --file is one message.",
+        "Input format: plain lines, JSON lines, or a table with one message per row. Default: lines for standard input, and one message "
+        + "per --file.",
         ("lines", InputForm.Lines),
         ("json", InputForm.Json),
         ("csv", InputForm.Table),
         ("tsv", InputForm.Table));
 
-    public Option<string?> KeyColumn { get; } = OptionOf.Text("--key-column", "With --input csv or tsv: the column that holds the key.", "NAME");
+    public Option<string?> KeyColumn { get; } = OptionOf.Text(
+        "--key-column", "With --input csv or tsv: the column that contains the key.", "NAME");
 
-    public Option<Encoding?> TextEncoding { get; } = OptionOf.Encoding("--encoding", "Encoding of text that has no byte-order mark. Default UTF-8, or UTF-16 where it is plain to see.");
+    public Option<Encoding?> TextEncoding { get; } = OptionOf.Encoding(
+        "--encoding", "Encoding of input without a byte order mark. Default: UTF-8, or UTF-16 if detected.");
 
-    public Option<bool> Raw { get; } = OptionOf.Flag("--raw", "Send lines byte for byte, with returns, byte-order marks and bytes that are no text.");
+    public Option<bool> Raw { get; } = OptionOf.Flag(
+        "--raw", "Send lines unchanged, including carriage returns, byte order marks and binary data.");
 
-    public Option<bool> NulDelimited { get; } = new("--null", "-0") { Description = "Messages of standard input or of --lines end with a NUL byte instead of a line end, and are sent byte for byte." };
+    public Option<bool> NulDelimited { get; } = new("--null", "-0")
+    {
+        Description = "Split standard input or --lines input at NUL bytes instead of newlines, and send the bytes unchanged.",
+    };
 
-    public Option<string?> Key { get; } = OptionOf.Text("--key", "Key of every message. Messages of one key stay in order.", "KEY");
+    public Option<string?> Key { get; } = OptionOf.Text(
+        "--key", "Key of every message. Messages with the same key are stored in order.", "KEY");
 
     public Option<string?> MessageId { get; } = OptionOf.Text(
-        "--message-id", "An id by which the server recognises the message when it is sent again. Lines, rows and repeated texts get the ids ID/0, ID/1 and so on: the same input may be sent again.", "ID");
+        "--message-id",
+        "Message ID for deduplication. Multiple messages get the IDs ID/0, ID/1 and so on, so you can safely resend the same input within "
+        + "the topic's deduplication window.",
+        "ID");
 
-    public Option<string?> IdColumn { get; } = OptionOf.Text("--id-column", "With --input csv or tsv: the column that holds such an id.", "NAME");
+    public Option<string?> IdColumn { get; } = OptionOf.Text(
+        "--id-column", "With --input csv or tsv: the column that contains the message ID.", "NAME");
 
-    public Option<string?> KeySeparator { get; } = OptionOf.Text("--key-separator", "The key of a message is what stands before this text; \\t is a tab. Blank lines are left out, quotes stay (--input csv reads tables).", "TEXT");
+    public Option<string?> KeySeparator { get; } = OptionOf.Text(
+        "--key-separator",
+        "Split each line into key and value at this text; \\t is a tab. Blank lines are skipped and quotes are kept (use --input csv for "
+        + "tables).",
+        "TEXT");
 
-    public Option<bool> Tombstone { get; } = OptionOf.Flag("--tombstone", "Send no value: compaction then forgets the key. Needs --key or --key-separator.");
+    public Option<bool> Tombstone { get; } = OptionOf.Flag(
+        "--tombstone", "Publish a null value, so that compaction deletes the key. Requires --key or --key-separator.");
 
-    public Option<string[]> Headers { get; } = OptionOf.Texts("--header", ["-H"], "A header of every message.", "NAME=VALUE");
+    public Option<string[]> Headers { get; } = OptionOf.Texts("--header", ["-H"], "Header to add to every message.", "NAME=VALUE");
 
-    public Option<long?> Partition { get; } = OptionOf.Whole("--partition", ["-p"], "Send to this partition instead of choosing by key or in turn.", "NUMBER", 0, int.MaxValue);
+    public Option<long?> Partition { get; } = OptionOf.Whole(
+        "--partition", ["-p"], "Publish to this partition instead of selecting one by key or round-robin.", "NUMBER", 0, int.MaxValue);
 
-    public Option<PriorityLane?> Priority { get; } = OptionOf.Choice("--priority", [], "Priority lane. Default normal.", PriorityText.All);
+    public Option<PriorityLane?> Priority { get; } = OptionOf.Choice(
+        "--priority", [], "Message priority. Default: normal.", PriorityText.All);
 
-    public Option<string?> Fairness { get; } = OptionOf.Text("--fairness-key", "Whose messages these are: queues share deliveries out between these keys, so that one customer does not hold back the others.", "KEY");
+    public Option<string?> Fairness { get; } = OptionOf.Text(
+        "--fairness-key",
+        "Fairness key, such as a customer ID. Shared groups balance deliveries across these keys, so one key cannot starve the others.",
+        "KEY");
 
-    public Option<TimeSpan?> TimeToLive { get; } = OptionOf.Duration("--ttl", "Readers leave the message out when it is older than this.");
+    public Option<TimeSpan?> TimeToLive { get; } = OptionOf.Duration("--ttl", "Time to live. Consumers skip the message after it expires.");
 
-    public Option<TimeSpan?> Delay { get; } = OptionOf.Duration("--delay", "Deliver the messages after this time. They are stored at once, and nobody sees them before.");
+    public Option<TimeSpan?> Delay { get; } = OptionOf.Duration(
+        "--delay", "Deliver the messages after this delay. They are stored immediately but stay invisible until then.");
 
-    public Option<string?> DeliverAt { get; } = OptionOf.Text("--deliver-at", "Deliver the messages at this time: RFC 3339, or ms since 1970.", "TIME");
+    public Option<string?> DeliverAt { get; } = OptionOf.Text(
+        "--deliver-at", "Deliver the messages at this time: RFC 3339 or Unix milliseconds.", "TIME");
 
-    public Option<string?> ScheduleKey { get; } = OptionOf.Text("--schedule-key", "With --delay or --deliver-at: a name for the message while it waits. It takes the place of one that waits under this name.", "KEY");
+    public Option<string?> ScheduleKey { get; } = OptionOf.Text(
+        "--schedule-key",
+        "With --delay or --deliver-at: a key that identifies the pending message. It replaces any pending message with the same schedule "
+        + "key.",
+        "KEY");
 
-    public Option<ProducerAcks?> Acks { get; } = OptionOf.Choice("--acks", [], "Whom to wait for. Default all.", AcksWords);
+    public Option<ProducerAcks?> Acks { get; } = OptionOf.Choice(
+        "--acks", [], "Acknowledgement level: none, the leader, or all in-sync replicas. Default: all.", AcksWords);
 
-    public Option<CompressionCodec?> Compression { get; } = OptionOf.Choice("--compression", [], "Compress batches. Default none.", CompressionWords);
+    public Option<CompressionCodec?> Compression { get; } = OptionOf.Choice(
+        "--compression", [], "Compression codec for batches. Default: none.", CompressionWords);
 
-    public Option<long?> Count { get; } = OptionOf.Whole("--count", [], "Send every --message this many times; without one, send message 1, message 2, ...", "COUNT", 1, long.MaxValue);
+    public Option<long?> Count { get; } = OptionOf.Whole(
+        "--count",
+        [],
+        "Publish each --message this many times. Without --message, publish message 1, message 2, ...",
+        "COUNT",
+        1,
+        long.MaxValue);
 
-    public Option<double?> Rate { get; } = OptionOf.Rate("--rate", "Send at most this many messages a second.");
+    public Option<double?> Rate { get; } = OptionOf.Rate("--rate", "Maximum number of messages per second.");
 
     public IEnumerable<Option> All =>
     [
@@ -120,7 +158,8 @@ internal sealed class ProduceOptions
 
         if (session.Get(Lines) && !session.IsGiven(Files))
         {
-            throw CommandFailure.Usage("--lines needs --file", "name the file, or leave --lines out: lines of standard input are messages anyway");
+            throw CommandFailure.Usage(
+                "--lines requires --file", "specify a file, or omit --lines: standard input is always read line by line");
         }
 
         if (session.Get(Form) is InputForm.Json or InputForm.Table)
@@ -133,12 +172,13 @@ internal sealed class ProduceOptions
 
         if (session.IsGiven(KeyColumn) && session.Get(Form) != InputForm.Table)
         {
-            throw CommandFailure.Usage("--key-column needs --input csv or tsv", "add it, or cut keys off lines with --key-separator");
+            throw CommandFailure.Usage(
+                "--key-column requires --input csv or tsv", "add --input, or split keys from lines with --key-separator");
         }
 
         if (session.IsGiven(IdColumn) && session.Get(Form) != InputForm.Table)
         {
-            throw CommandFailure.Usage("--id-column needs --input csv or tsv", "add it, or number the messages with --message-id");
+            throw CommandFailure.Usage("--id-column requires --input csv or tsv", "add --input, or number the messages with --message-id");
         }
 
         session.Exclusive(MessageId, IdColumn);
@@ -153,7 +193,7 @@ internal sealed class ProduceOptions
         session.Exclusive(Key, KeySeparator);
         if (session.Get(Tombstone) && !session.IsGiven(Key) && !session.IsGiven(KeySeparator))
         {
-            throw CommandFailure.Usage("a tombstone without a key deletes nothing", "add --key KEY, or --key-separator TEXT to take keys from the input");
+            throw CommandFailure.Usage("a tombstone requires a key", "add --key KEY, or --key-separator TEXT to take keys from the input");
         }
 
         return new KeySplitter(session.Get(Key), session.Get(KeySeparator), session.Get(Tombstone));
@@ -170,7 +210,7 @@ internal sealed class ProduceOptions
 
         if (session.IsGiven(ScheduleKey) && !session.IsGiven(Delay) && !session.IsGiven(DeliverAt))
         {
-            throw CommandFailure.Usage("--schedule-key is for a message that waits", "add --delay or --deliver-at");
+            throw CommandFailure.Usage("--schedule-key requires a delayed message", "add --delay or --deliver-at");
         }
 
         at = session.Get(DeliverAt) is { } time ? DeliveryTime.Read(session, time) : null;

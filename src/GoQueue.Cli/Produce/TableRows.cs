@@ -66,7 +66,7 @@ internal sealed class TableRows(InputFiles files, string? keyColumn, string? idC
     {
         if (names.Where(name => name.Length > 0).GroupBy(name => name, StringComparer.OrdinalIgnoreCase).FirstOrDefault(same => same.Count() > 1) is { } twice)
         {
-            throw CommandFailure.Refused($"{place} names two columns '{twice.Key}'", "the first row has to name the columns, each once");
+            throw CommandFailure.Refused($"{place} has two columns named '{twice.Key}'", "the header row must contain unique column names");
         }
 
         foreach ((string? column, string option) in new[] { (keyColumn, "--key-column"), (idColumn, "--id-column") })
@@ -74,8 +74,9 @@ internal sealed class TableRows(InputFiles files, string? keyColumn, string? idC
             if (column is not null && !names.Contains(column, StringComparer.OrdinalIgnoreCase))
             {
                 throw CommandFailure.Refused(
-                    $"{place} names no column '{column}' ({option}); it has {string.Join(", ", names.Where(name => name.Length > 0))}",
-                    "name one of these, or remove what stands above the row with the names");
+                    $"{place} has no column '{column}' ({option}); the columns are "
+                    + $"{string.Join(", ", names.Where(name => name.Length > 0))}",
+                    "use one of these columns, or remove any rows above the header row");
             }
         }
     }
@@ -97,13 +98,17 @@ internal sealed class TableRows(InputFiles files, string? keyColumn, string? idC
             else if (cell.Length > 0)
             {
                 throw CommandFailure.Refused(
-                    $"{place} has '{cell}' in column {i + 1}, which has no name", "the first row has to name every column: remove titles above it, add the name, or quote cells that hold the separator");
+                    $"{place} has '{cell}' in column {i + 1}, which has no name",
+                    "the header row must name every column: remove title rows above it, add the missing name, or quote cells that contain "
+                    + "the separator");
             }
         }
 
         return key is { Length: 0 } || id is { Length: 0 }
             ? throw CommandFailure.Refused(
-                $"{place} has no {(key is { Length: 0 } ? "key" : "id")}: its column '{(key is { Length: 0 } ? keyColumn : idColumn)}' is empty", "fill it in, or remove the row if it is a total or a note")
+                $"{place} has no {(key is { Length: 0 } ? "key" : "id")}: column '{(key is { Length: 0 } ? keyColumn : idColumn)}' is "
+                + $"empty",
+                "fill in the cell, or remove the row if it is a total or a note")
             : new OutgoingMessage(key is null ? default(ReadOnlyMemory<byte>?) : Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value.ToJsonString(ResultWriter.OneLine))) { MessageId = id };
     }
 }

@@ -56,7 +56,7 @@ internal sealed class MessageFile : IDisposable
 
         if (count != expected)
         {
-            throw Damaged(path, $"it holds {count} messages instead of {expected}", null);
+            throw Damaged(path, $"it contains {count} messages instead of {expected}", null);
         }
     }
 
@@ -100,7 +100,11 @@ internal sealed class MessageFile : IDisposable
     }
 
     private static CommandFailure Damaged(string what, string why, Exception? cause) =>
-        new(ExitCode.Refused, $"{what} is damaged: {why}", "restore another snapshot; --topic leaves out topics whose files are damaged", cause);
+        new(
+            ExitCode.Refused,
+            $"{what} is corrupt: {why}",
+            "restore another snapshot, or select only the intact topics with --topic",
+            cause);
 }
 
 /// <param name="Offset">Where it was.</param>

@@ -15,34 +15,34 @@ internal static class SnapshotCommands
 
     public static void AddTo(CommandTree tree)
     {
-        Command group = tree.AddGroup(null, new Command("snapshot", "Back up topics into a folder, and restore them."), new CommandText(
-            "A snapshot holds messages with their keys, headers, times and priorities, settings, delayed messages, schedules and the places of groups, in compressed JSON lines that any program reads. "
-            + "One of everything also has schemas, tenants, quotas and access rules."));
+        Command group = tree.AddGroup(null, new Command("snapshot", "Back up topics to a directory, and restore them."), new CommandText(
+            "A snapshot contains messages (with keys, headers, timestamps and priorities), topic settings, delayed messages, schedules and "
+            + "committed offsets, stored as compressed JSON lines. A full snapshot also contains schemas, tenants, quotas and ACLs."));
         AddCreate(tree, group);
         AddRestore(tree, group);
     }
 
     private static void AddCreate(CommandTree tree, Command group)
     {
-        Argument<string> folder = new("folder") { Description = "A new or empty folder." };
-        Option<string[]> topics = OptionOf.Texts("--topic", [], "Only this topic. Repeatable. Default: all.", "TOPIC");
-        Option<bool> noDelayed = OptionOf.Flag("--no-delayed", "Leave out messages that wait for their time.");
-        Option<TimeSpan?> wait = OptionOf.Duration("--transaction-wait", "How long to wait for a topic's open transactions. Default 1m.");
+        Argument<string> folder = new("folder") { Description = "A new or empty directory." };
+        Option<string[]> topics = OptionOf.Texts("--topic", [], "Back up only this topic. Default: all topics.", "TOPIC");
+        Option<bool> noDelayed = OptionOf.Flag("--no-delayed", "Exclude pending delayed messages.");
+        Option<TimeSpan?> wait = OptionOf.Duration("--transaction-wait", "How long to wait for a topic's open transactions. Default: 1m.");
         tree.Add(
             group,
-            new Command("create", "Copy topics into a folder while they are in use.") { folder, topics, noDelayed, wait },
+            new Command("create", "Back up topics to a directory while they are in use.") { folder, topics, noDelayed, wait },
             new CommandText(
                 "The snapshot contains every message that was committed before the command started. An open transaction hides the "
                 + "messages after it, so the command waits for the transaction to end and fails if it does not. "
                 + "A transaction that commits while the command runs may be included in some partitions and not in others.",
-                ("goqueue snapshot create backup-monday", "everything"),
-                ("goqueue snapshot create orders-before-migration --topic orders --topic orders.dlq", "two topics")),
+                ("goqueue snapshot create backup-monday", "back up everything"),
+                ("goqueue snapshot create orders-before-migration --topic orders --topic orders.dlq", "back up two topics")),
             session => session.WithClientAsync(async client =>
             {
                 string path = session.Get(folder);
                 if (Directory.Exists(path) && Directory.EnumerateFileSystemEntries(path).Any())
                 {
-                    throw CommandFailure.Usage($"{path} is not empty", "name a folder that does not exist yet");
+                    throw CommandFailure.Usage($"{path} is not empty", "specify a new or empty directory");
                 }
 
                 string[] wanted = session.Get(topics) ?? [];
@@ -65,17 +65,23 @@ internal static class SnapshotCommands
 
     private static void AddRestore(CommandTree tree, Command group)
     {
-        Argument<string> folder = new("folder") { Description = "The folder of a snapshot." };
-        Option<string[]> topics = OptionOf.Texts("--topic", [], "Only this topic. Repeatable. Default: all.", "TOPIC");
-        Option<string?> prefix = OptionOf.Text("--prefix", "Put this before the name of each topic and group, to restore beside what is there.", "TEXT");
+        Argument<string> folder = new("folder") { Description = "Snapshot directory." };
+        Option<string[]> topics = OptionOf.Texts("--topic", [], "Restore only this topic. Default: all topics.", "TOPIC");
+        Option<string?> prefix = OptionOf.Text(
+            "--prefix", "Prefix for the restored topic and group names, to restore alongside existing ones.", "TEXT");
         tree.Add(
             group,
-            new Command("restore", "Make the topics of a snapshot anew, with the places of their groups.") { folder, topics, prefix },
+            new Command("restore", "Re-create the topics of a snapshot and the committed offsets of their groups.")
+            {
+                folder, topics, prefix,
+            },
             new CommandText(
-                "Topics that exist are never touched: nothing is restored when one of them does. Messages keep their partition, order and time, and get new offsets. What a group had done out of order "
-                + "comes again. Times of retention begin anew. With --prefix schedules stay out, and with --topic what belongs to no topic does. API keys are made anew.",
-                ("goqueue snapshot restore backup-monday", "into an empty cluster"),
-                ("goqueue snapshot restore backup-monday --topic orders --prefix old-", "to look at it beside today's")),
+                "Existing topics are never modified: if any target topic exists, nothing is restored. Messages keep their partition, order "
+                + "and timestamp, but get new offsets. Messages that a group acknowledged out of order are redelivered. Retention periods "
+                + "restart. With --prefix, schedules are not restored. With --topic, schemas, tenants, quotas and ACLs are not restored. "
+                + "API keys must be re-created.",
+                ("goqueue snapshot restore backup-monday", "restore into an empty cluster"),
+                ("goqueue snapshot restore backup-monday --topic orders --prefix old-", "restore one topic alongside the current one")),
             session => session.WithClientAsync(async client =>
             {
                 string path = session.Get(folder);
@@ -83,7 +89,9 @@ internal static class SnapshotCommands
                 string[] wanted = session.Get(topics) ?? [];
                 if (wanted.FirstOrDefault(name => manifest.Topics.All(topic => topic.Name != name)) is { } missing)
                 {
-                    throw CommandFailure.Refused($"{path} has no topic {missing}", $"it has {string.Join(", ", manifest.Topics.Select(topic => topic.Name))}");
+                    throw CommandFailure.Refused(
+                        $"{path} does not contain topic {missing}",
+                        $"it contains {string.Join(", ", manifest.Topics.Select(topic => topic.Name))}");
                 }
 
                 string before = session.Get(prefix) ?? string.Empty;
@@ -92,7 +100,9 @@ internal static class SnapshotCommands
                 string[] taken = [.. chosen.Select(topic => before + topic.Name).Where(existing.Contains)];
                 if (taken.Length > 0)
                 {
-                    throw CommandFailure.Refused($"{string.Join(", ", taken)} {(taken.Length == 1 ? "exists" : "exist")} already", "restore beside them with --prefix, choose others with --topic, or delete them first");
+                    throw CommandFailure.Refused(
+                        $"{string.Join(", ", taken)} already {(taken.Length == 1 ? "exists" : "exist")}",
+                        "restore under other names with --prefix, select other topics with --topic, or delete the existing topics first");
                 }
 
                 SnapshotGroup[] groups = [.. manifest.Groups.Select(group => group with { Name = before + group.Name })];
@@ -113,7 +123,7 @@ internal static class SnapshotCommands
                     await restore.RestoreSchedulesAsync(topic);
                 }
 
-                session.Notices.Say($"{placed} {(placed == 1 ? "group has its place" : "groups have their places")}");
+                session.Notices.Say($"{placed} {(placed == 1 ? "group restored" : "groups restored")}");
                 session.Results.Write(ResultOf(chosen.Select(topic => (before + topic.Name, topic))));
                 return ExitCode.Ok;
             }));

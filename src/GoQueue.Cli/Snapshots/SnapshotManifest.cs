@@ -45,11 +45,17 @@ internal sealed record SnapshotManifest
             SnapshotManifest? manifest = await JsonSerializer.DeserializeAsync<SnapshotManifest>(file, Json, cancel);
             return manifest is { Format: CurrentFormat }
                 ? manifest
-                : throw CommandFailure.Refused($"{path} has format {manifest?.Format}, and this version reads {CurrentFormat}", "restore it with the version of goqueue that made it, or a later one");
+                : throw CommandFailure.Refused(
+                    $"{path} has format {manifest?.Format}, but this version reads format {CurrentFormat}",
+                    "restore it with the version of goqueue that created it, or a later one");
         }
         catch (Exception wrong) when (wrong is IOException or UnauthorizedAccessException or JsonException)
         {
-            throw new CommandFailure(ExitCode.Usage, $"{folder} holds no complete snapshot: {wrong.Message}", "name the folder that `goqueue snapshot create` filled to the end", wrong);
+            throw new CommandFailure(
+                ExitCode.Usage,
+                $"{folder} does not contain a complete snapshot: {wrong.Message}",
+                "specify the directory of a completed `goqueue snapshot create`",
+                wrong);
         }
     }
 

@@ -40,7 +40,7 @@ internal sealed record SnapshotRegistry(
         }
         catch (GoQueueException refused) when (refused.Code == ErrorCode.PermissionDenied)
         {
-            say("tenants, quotas and access rules are left out: they are for admins");
+            say("tenants, quotas and ACLs were skipped: backing them up requires the admin role");
             return new SnapshotRegistry(schemas, levels, [], [], []);
         }
     }
@@ -62,7 +62,10 @@ internal sealed record SnapshotRegistry(
         }
         catch (GoQueueException clash) when (clash.Code is ErrorCode.SchemaIdMismatch or ErrorCode.SchemaReadOnly)
         {
-            throw CommandFailure.Refused($"the schemas of the snapshot do not fit those of this cluster: {clash.Detail}", "restore into an empty cluster, or leave schemas out by naming topics with --topic", clash);
+            throw CommandFailure.Refused(
+                $"the snapshot's schemas conflict with those of this cluster: {clash.Detail}",
+                "restore into an empty cluster, or skip the schemas by selecting topics with --topic",
+                clash);
         }
 
         foreach (string subject in missing.Select(static schema => schema.Subject).Distinct(StringComparer.Ordinal))
@@ -72,7 +75,9 @@ internal sealed record SnapshotRegistry(
 
         if (Schemas.Count > 0)
         {
-            say($"{missing.Length} of {Schemas.Count} schema versions restored{(missing.Length < Schemas.Count ? "; subjects that exist stay as they are" : string.Empty)}");
+            say(
+                $"{missing.Length} of {Schemas.Count} schema versions "
+                + $"restored{(missing.Length < Schemas.Count ? "; existing subjects are unchanged" : string.Empty)}");
         }
     }
 
@@ -96,7 +101,7 @@ internal sealed record SnapshotRegistry(
 
         if (Tenants.Count + Quotas.Count + Rules.Count > 0)
         {
-            say($"{Tenants.Count} tenants, {Quotas.Count} quotas and {Rules.Count} access rules are there; make API keys anew");
+            say($"{Tenants.Count} tenants, {Quotas.Count} quotas and {Rules.Count} ACLs restored; re-create the API keys");
         }
     }
 

@@ -67,7 +67,7 @@ public sealed class DelayedTests(RunningBroker broker) : IClassFixture<RunningBr
         string[] command = ["produce", topic, "-m", "a", "-m", "b", "--delay", "1h", "--message-id", "load"];
         Assert.Equal(0, (await broker.RunAsync(command)).Code);
         CommandOutcome again = await broker.RunAsync(command);
-        Assert.Contains("2 of them were there already", again.Error, StringComparison.Ordinal);
+        Assert.Contains("2 of them were already scheduled", again.Error, StringComparison.Ordinal);
         Assert.Equal(2, JsonDocument.Parse((await broker.RunAsync("delayed", "stats", topic, "-o", "json")).Text).RootElement.GetProperty("pending").GetInt64());
     }
 

@@ -21,7 +21,7 @@ public sealed class MessageIdTests(RunningBroker broker) : IClassFixture<Running
         CommandOutcome again = await broker.RunWithInputAsync(bytes, command);
 
         Assert.Equal(count, Duplicates(again));
-        Assert.Contains($"{count} of them were there already", again.Error, StringComparison.Ordinal);
+        Assert.Contains($"{count} of them were already stored", again.Error, StringComparison.Ordinal);
         Assert.Equal(count, (await broker.RunAsync("consume", topic)).Text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Length);
     }
 
@@ -45,7 +45,7 @@ public sealed class MessageIdTests(RunningBroker broker) : IClassFixture<Running
 
         string again = (await broker.RunAsync(command)).Error;
 
-        Assert.Matches(@"^1 message acknowledged in [0-9.]+ s\r?\nit was there already \(partition 0: offset [0-9]+\)", again);
+        Assert.Matches(@"^1 message acknowledged in [0-9.]+ s\r?\nit was already stored \(partition 0: offset [0-9]+\)", again);
     }
 
     private static long Duplicates(CommandOutcome outcome)

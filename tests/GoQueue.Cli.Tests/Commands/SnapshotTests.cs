@@ -33,7 +33,7 @@ public sealed class SnapshotTests(RunningBroker broker) : IClassFixture<RunningB
 
         Assert.Equal((0, string.Empty), (created.Code, created.Code == 0 ? string.Empty : created.Error));
         Assert.Equal(1, refused.Code);
-        Assert.Contains($"{topic} exists already", refused.Error, StringComparison.Ordinal);
+        Assert.Contains($"{topic} already exists", refused.Error, StringComparison.Ordinal);
         Assert.Equal((0, string.Empty), (restored.Code, restored.Code == 0 ? string.Empty : restored.Error));
         Assert.Equal(await MessagesAsync(topic), await MessagesAsync("old-" + topic));
         Assert.Equal(await SettingsAsync(topic), await SettingsAsync("old-" + topic));
@@ -57,8 +57,8 @@ public sealed class SnapshotTests(RunningBroker broker) : IClassFixture<RunningB
         CommandOutcome unfinished = await broker.RunAsync("snapshot", "restore", backup, "--prefix", "cut-");
 
         Assert.Equal((1, 2), (cut.Code, unfinished.Code));
-        Assert.Contains("is damaged", cut.Error, StringComparison.Ordinal);
-        Assert.Contains("no complete snapshot", unfinished.Error, StringComparison.Ordinal);
+        Assert.Contains("is corrupt", cut.Error, StringComparison.Ordinal);
+        Assert.Contains("does not contain a complete snapshot", unfinished.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("cut-", (await broker.RunAsync("topic", "list")).Text, StringComparison.Ordinal);
     }
 

@@ -14,17 +14,17 @@ public sealed class JsonLinesTests
     public async Task However_it_is_saved_the_messages_are_the_same(string text) => Assert.Equal(["ann: 1", "bea: 2"], await ReadAsync(text));
 
     [Theory]
-    [InlineData("line 2 is not JSON", "{\"value\":\"1\"}\n{\"value\":\n")]
-    [InlineData("line 1 is not a message: it is an array", "[{\"value\":\"1\"}]\n")]
-    [InlineData("line 1 is not a message: it has a field 'total', which is not known", "{\"total\":12}\n")]
-    [InlineData("line 1 is not a message: it has neither value nor valueBase64", "{\"key\":\"ann\"}\n")]
-    [InlineData("line 1 is not a message: it has a second 'valueBase64'", "{\"value\":\"1\",\"valueBase64\":\"MQ==\"}\n")]
-    [InlineData("line 1 is not a message: its timestamp '31/1/2026' is not a time such as", "{\"value\":\"1\",\"timestamp\":\"31/1/2026\"}\n")]
-    [InlineData("line 1 is not a message: its priority 'urgent' is none of critical", "{\"value\":\"1\",\"priority\":\"urgent\"}\n")]
-    [InlineData("line 1 is not a message: header 'a' is 1, expected a string", "{\"value\":\"1\",\"headers\":{\"a\":1}}\n")]
-    [InlineData("line 1 is not a message: ", "{\"value\":\"1\",\"headers\":\"a\"}\n")]
-    [InlineData("line 1 is not a message: ", "{\"valueBase64\":\"?\"}\n")]
-    [InlineData("line 1 is not a message: ", "{\"value\":\"\\ud800\"}\n")]
+    [InlineData("line 2 is not valid JSON", "{\"value\":\"1\"}\n{\"value\":\n")]
+    [InlineData("line 1 is not a valid message: expected an object, but found an array", "[{\"value\":\"1\"}]\n")]
+    [InlineData("line 1 is not a valid message: unknown field 'total'", "{\"total\":12}\n")]
+    [InlineData("line 1 is not a valid message: value or valueBase64 is required", "{\"key\":\"ann\"}\n")]
+    [InlineData("line 1 is not a valid message: duplicate field 'valueBase64'", "{\"value\":\"1\",\"valueBase64\":\"MQ==\"}\n")]
+    [InlineData("line 1 is not a valid message: timestamp '31/1/2026' is not a time such as", "{\"value\":\"1\",\"timestamp\":\"31/1/2026\"}\n")]
+    [InlineData("line 1 is not a valid message: priority 'urgent' is not one of critical", "{\"value\":\"1\",\"priority\":\"urgent\"}\n")]
+    [InlineData("line 1 is not a valid message: header 'a' is 1, expected a string", "{\"value\":\"1\",\"headers\":{\"a\":1}}\n")]
+    [InlineData("line 1 is not a valid message: ", "{\"value\":\"1\",\"headers\":\"a\"}\n")]
+    [InlineData("line 1 is not a valid message: ", "{\"valueBase64\":\"?\"}\n")]
+    [InlineData("line 1 is not a valid message: ", "{\"value\":\"\\ud800\"}\n")]
     public async Task What_is_no_message_is_refused_with_its_line(string expected, string text)
     {
         CommandFailure failure = await Assert.ThrowsAsync<CommandFailure>(() => ReadAsync(text));

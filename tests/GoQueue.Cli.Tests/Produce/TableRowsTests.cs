@@ -27,10 +27,10 @@ public sealed class TableRowsTests
     public async Task However_a_table_is_saved_its_rows_are_the_same(string how, string text) => Assert.Equal((how, string.Join('\n', Expected)), (how, string.Join('\n', await ReadAsync(text, "SKU"))));
 
     [Theory]
-    [InlineData("line 1 names no column 'sku' (--key-column); it has Prices of 2026", "Prices of 2026\n\n" + Clean)]
+    [InlineData("line 1 has no column 'sku' (--key-column); the columns are Prices of 2026", "Prices of 2026\n\n" + Clean)]
     [InlineData("line 2 has '7' in column 3, which has no name", "sku,price\nA-1,12,7\n")]
-    [InlineData("line 3 has no key: its column 'sku' is empty", "sku,price\nA-1,12\n,12\n")]
-    [InlineData("line 1 names two columns 'price'", "sku,price,Price\n")]
+    [InlineData("line 3 has no key: column 'sku' is empty", "sku,price\nA-1,12\n,12\n")]
+    [InlineData("line 1 has two columns named 'price'", "sku,price,Price\n")]
     public async Task What_is_not_clear_is_refused_with_its_line(string expected, string text)
     {
         CommandFailure failure = await Assert.ThrowsAsync<CommandFailure>(() => ReadAsync(text, "sku"));
