@@ -35,7 +35,7 @@ public sealed class ConfigTests(RunningBroker broker) : IClassFixture<RunningBro
         Assert.Equal(1, restart.Code);
         Assert.Contains("requires a restart", restart.Error, StringComparison.Ordinal);
         CommandOutcome elsewhere = await broker.RunAsync("config", "get", "log-level", "--node", "n9");
-        Assert.Contains("the cluster has no node n9; it has node-1", elsewhere.Error, StringComparison.Ordinal);
+        Assert.Contains("the cluster has no node n9; its nodes are node-1", elsewhere.Error, StringComparison.Ordinal);
     }
 
     [Fact]
