@@ -230,10 +230,18 @@ internal sealed partial class PartitionReader
             request.LeaderEpoch = leaderEpoch;
         }
 
+        string? credential = channel.CurrentCredential();
         IAnswerStream answers = await channel.OpenStreamAsync("Subscribe", request, MaxMessageBytes, cancellationToken).ConfigureAwait(false);
         await using (answers.ConfigureAwait(false))
         {
-            await ReadAsync(answers, cancellationToken).ConfigureAwait(false);
+            try
+            {
+                await ReadAsync(answers, cancellationToken).ConfigureAwait(false);
+            }
+            catch (GoQueueException failure) when (channel.IsCredentialReplaced(failure.Code, credential))
+            {
+                // The caller subscribes again from the current position, with the new credential.
+            }
         }
     }
 

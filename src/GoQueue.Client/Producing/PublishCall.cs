@@ -17,6 +17,7 @@ internal sealed class PublishCall : IAsyncDisposable
 
     private readonly GrpcChannel channel;
     private readonly WorkSignal signal;
+    private readonly string? credential;
     private readonly CancellationTokenSource stopping = new();
     private readonly IDuplexCall call;
     private readonly ConcurrentQueue<PublishAnswer> answers = new();
@@ -28,6 +29,7 @@ internal sealed class PublishCall : IAsyncDisposable
     {
         this.channel = channel;
         this.signal = signal;
+        credential = channel.CurrentCredential();
         call = channel.NewDuplexCall("PublishStream", MaxAnswerBytes, message => answers.Enqueue(PublishAnswer.Parse(message.Span)), signal.Set);
         running = RunAsync();
     }
@@ -38,7 +40,21 @@ internal sealed class PublishCall : IAsyncDisposable
     /// <summary>Why the call is over; null as long as it is not. Answers that came before are still to be taken.</summary>
     public GoQueueException? Failure => failure;
 
-    public bool TryTakeAnswer(out PublishAnswer answer) => answers.TryDequeue(out answer);
+    /// <summary>A batch that was rejected for a replaced credential gets no response: the call breaks, and the next call retries it.</summary>
+    public bool TryTakeAnswer(out PublishAnswer answer)
+    {
+        while (answers.TryDequeue(out answer))
+        {
+            if (!channel.IsCredentialReplaced(answer.Error.Code, credential))
+            {
+                return true;
+            }
+
+            Break(new GoQueueException(ErrorCode.Unreachable, $"the publish stream is reopened with a new credential: {answer.Error.Detail}"));
+        }
+
+        return false;
+    }
 
     /// <summary>Sends these bytes, which stay untouched until <see cref="CanWrite"/> again.</summary>
     public void Write(ReadOnlyMemory<byte> frames) => writing = WriteAsync(frames);

@@ -69,6 +69,37 @@ internal sealed class GrpcChannel : IDisposable
     /// <exception cref="GoQueueException">The call was refused, timed out or did not get through.</exception>
     public async Task<T> CallAsync<T>(string method, IMessage request, Func<SharedBuffer, T> read, TimeSpan longest, CancellationToken cancellationToken)
     {
+        string? credential = CurrentCredential();
+        try
+        {
+            return await CallOnceAsync(method, request, read, longest, cancellationToken).ConfigureAwait(false);
+        }
+        catch (GoQueueException failure) when (IsCredentialReplaced(failure.Code, credential))
+        {
+            return await CallOnceAsync(method, request, read, longest, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>The credential that a call would send now; null if there is none or it cannot be read.</summary>
+    public string? CurrentCredential()
+    {
+        try
+        {
+            return options.Credential?.ToHeader();
+        }
+        catch (Exception)
+        {
+            return null; // the call reads the credential again and reports the failure
+        }
+    }
+
+    /// <summary>Whether a call or stream outlived the credential that it started with, and the application has a new one to retry with.</summary>
+    public bool IsCredentialReplaced(ErrorCode code, string? used) =>
+        code == ErrorCode.Unauthenticated && CurrentCredential() is { } current && current != used;
+
+    private async Task<T> CallOnceAsync<T>(
+        string method, IMessage request, Func<SharedBuffer, T> read, TimeSpan longest, CancellationToken cancellationToken)
+    {
         using CancellationTokenSource timeout = new(longest, options.Time);
         using CancellationTokenSource both = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try
