@@ -40,7 +40,7 @@ internal sealed class PublishCall : IAsyncDisposable
     /// <summary>Why the call is over; null as long as it is not. Answers that came before are still to be taken.</summary>
     public GoQueueException? Failure => failure;
 
-    /// <summary>A batch that was rejected for a replaced credential gets no response: the call breaks, and the next call retries it.</summary>
+    /// <summary>Skips rejections for a replaced credential: the call breaks, and the next call retries those batches.</summary>
     public bool TryTakeAnswer(out PublishAnswer answer)
     {
         while (answers.TryDequeue(out answer))
@@ -50,7 +50,7 @@ internal sealed class PublishCall : IAsyncDisposable
                 return true;
             }
 
-            Break(new GoQueueException(ErrorCode.Unreachable, $"the publish stream is reopened with a new credential: {answer.Error.Detail}"));
+            Break(new GoQueueException(ErrorCode.Unreachable, $"reopening the stream with a new credential: {answer.Error.Detail}"));
         }
 
         return false;

@@ -93,7 +93,7 @@ internal sealed class GrpcChannel : IDisposable
         }
     }
 
-    /// <summary>Whether a call or stream outlived the credential that it started with, and the application has a new one to retry with.</summary>
+    /// <summary>Whether a call or stream outlived its credential, and the application has a new one to retry with.</summary>
     public bool IsCredentialReplaced(ErrorCode code, string? used) =>
         code == ErrorCode.Unauthenticated && CurrentCredential() is { } current && current != used;
 

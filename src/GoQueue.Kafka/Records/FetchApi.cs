@@ -21,6 +21,7 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, ReadAhe
             await ReadAsync(request, reads, gone);
             await ahead.BeginAsync(reads.Select(read => read.Following(request.Isolation == CommittedOnly)).OfType<Broker.Requests.FetchRequest>(), to.Left);
             to.Throttled = await client.CountAsync(QuotaResource.ReadRate, reads.Sum(static read => (long)read.Length), gone);
+            AuthorizeAgain(request, names, reads);
             Write(request, to, reads);
         }
         finally
@@ -66,6 +67,24 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, ReadAhe
         }
 
         return reads;
+    }
+
+    /// <summary>An ACL can change while the fetch waits.</summary>
+    private static void AuthorizeAgain(FetchRequest request, ClientNames names, ReadOnlySpan<PartitionRead> reads)
+    {
+        foreach (FetchRequest.Topic asked in request.Topics)
+        {
+            KafkaError? error = null;
+            foreach (PartitionRead read in reads[..asked.Partitions.Length])
+            {
+                if (read.Length > 0 && (error ??= names.Find(asked.Name, asked.Id, AccessActions.Consume, out _)) != KafkaError.None)
+                {
+                    read.Fail(error.Value);
+                }
+            }
+
+            reads = reads[asked.Partitions.Length..];
+        }
     }
 
     /// <summary>Until one of them may have something more.</summary>

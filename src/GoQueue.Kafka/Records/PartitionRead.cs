@@ -70,6 +70,13 @@ internal sealed class PartitionRead(FetchRequest.Partition asked, KafkaError err
         }
     }
 
+    /// <summary>Discards what was read and reports this error instead.</summary>
+    public void Fail(KafkaError reason)
+    {
+        Dispose();
+        (Error, Length, HighWatermark, LogStart) = (reason, 0, Offset.None, Offset.None);
+    }
+
     /// <summary>With whole batches; the caller owns their references from now on.</summary>
     public FetchResponse.Partition Answer()
     {

@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using System.Threading.Channels;
 using GoQueue.Broker.Requests.Transactions;
 using GoQueue.Core;
+using GoQueue.Kafka.Groups;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Records;
 using GoQueue.Kafka.Shares;
@@ -55,49 +56,61 @@ internal sealed class Conversation(KafkaListener listener, IDuplexPipe connectio
     {
         while (await requests.NextAsync() is { } frame)
         {
-            if ((frame.Refusal ?? WhyNot(frame) ?? await OverQuotaAsync(frame, gone)) is not { } refusal)
-            {
-                TimeSpan throttled = frame.Request is ProduceRequest produce ? await CountAsync(produce, gone) : TimeSpan.Zero;
-                if (frame.Request is ProduceRequest { TransactionalId: not null } write)
-                {
-                    await write.EnterAsync(listener.Broker, names, isRaised: frame.Header.Version >= RaisedTransaction.FirstProduce); // before it is handed over, so that those behind it do not overtake it
-                }
-
-                PendingAnswer next = Begin(frame, throttled, gone);
-                if (frame.Request is not ProduceRequest)
-                {
-                    await next.Done.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // it is told where answers are sent
-                }
-
-                throttled = next.Answer.Throttled; // the answer belongs to whoever sends it from here on
-                requests.IsTokenNext = logins.IsTokenNext;
-                await answers.Writer.WriteAsync(next, CancellationToken.None); // whoever sends them takes all of them
-                if (logins.HasFailed)
-                {
-                    return; // as Kafka does: clients begin anew, and some wait for the end of the connection
-                }
-
-                if (frame.Request is ProduceRequest)
-                {
-                    await client.Share.WaitAsync(gone);
-                }
-
-                if (throttled > TimeSpan.Zero)
-                {
-                    await Task.Delay(throttled, time, gone); // whether or not the client keeps to what it was told
-                }
-
-                continue;
-            }
-
             if (frame.Header.Key == (short)ApiKey.ApiVersions && frame.Request is null)
             {
                 await answers.Writer.WriteAsync(new PendingAnswer(VersionsFor(frame), Task.CompletedTask), CancellationToken.None);
                 continue;
             }
 
-            Refuse(refusal);
-            return;
+            string? refusal = frame.Refusal ?? WhyNot(frame) ?? await OverQuotaAsync(frame, gone);
+            TimeSpan throttled = refusal is null && frame.Request is ProduceRequest produce
+                ? await CountAsync(produce, gone) : TimeSpan.Zero;
+
+            // The session is checked after the quotas, which can delay a request. An expired session can still re-authenticate.
+            refusal ??= frame.Request is SaslHandshakeRequest or SaslAuthenticateRequest ? null : client.RefuseSession()?.Detail;
+            if (refusal is not null)
+            {
+                (frame.Request as ProduceRequest)?.Release();
+                Refuse(refusal);
+                return;
+            }
+
+            if (frame.Request is ProduceRequest { TransactionalId: not null } write)
+            {
+                // Before the request is handed over, so that later requests cannot overtake it.
+                await write.EnterAsync(listener.Broker, names, isRaised: frame.Header.Version >= RaisedTransaction.FirstProduce);
+            }
+
+            PendingAnswer next = Begin(frame, throttled, gone);
+            if (frame.Request is not ProduceRequest)
+            {
+                await next.Done.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // SendAsync handles a failure
+            }
+
+            if (CanWait(frame.Request) && client.RefuseSession() is { } expired)
+            {
+                next.Answer.Dispose();
+                Refuse(expired.Detail);
+                return;
+            }
+
+            throttled = next.Answer.Throttled; // SendAsync owns the response from here on
+            requests.IsTokenNext = logins.IsTokenNext;
+            await answers.Writer.WriteAsync(next, CancellationToken.None); // SendAsync always drains the channel
+            if (logins.HasFailed)
+            {
+                return; // Kafka also closes the connection, and some clients wait for that
+            }
+
+            if (frame.Request is ProduceRequest)
+            {
+                await client.Share.WaitAsync(gone);
+            }
+
+            if (throttled > TimeSpan.Zero)
+            {
+                await Task.Delay(throttled, time, gone); // enforced even if the client ignores throttle_time_ms
+            }
         }
 
         if (requests.Refusal is { } broken)
@@ -105,6 +118,10 @@ internal sealed class Conversation(KafkaListener listener, IDuplexPipe connectio
             Refuse(broken);
         }
     }
+
+    /// <summary>Requests that wait for records or for other members, so that the session can end before their response is ready.</summary>
+    private static bool CanWait(KafkaRequest? request) =>
+        request is FetchRequest or ShareFetchRequest or JoinGroupRequest or SyncGroupRequest;
 
     private void Refuse(string why)
     {

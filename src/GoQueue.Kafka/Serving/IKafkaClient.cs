@@ -28,10 +28,16 @@ public interface IKafkaClient
     /// <summary>It has to say who it is before anything else.</summary>
     bool MustLogIn { get; }
 
+    /// <summary>The time until the client has to re-authenticate (KIP-368); null if its credential does not expire.</summary>
+    TimeSpan? SessionLifetime { get; }
+
+    /// <summary>Null while the credential of the connection is valid; otherwise the connection must close. Code: Unauthenticated.</summary>
+    Error? RefuseSession();
+
     /// <summary>Takes an API key as the password; the user's name says nothing. Codes: Unauthenticated.</summary>
     ValueTask<Error?> LogInAsync(string user, string password, CancellationToken cancellationToken);
 
-    /// <summary>Takes a token of the issuer that the cluster trusts. Codes: Unauthenticated.</summary>
+    /// <summary>Takes a token of the issuer that the cluster trusts. Codes: Unauthenticated, MetadataUnavailable.</summary>
     ValueTask<Error?> LogInAsync(string token, CancellationToken cancellationToken);
 
     /// <summary>The next of the two messages of a login by SCRAM (RFC 5802), and what it is answered with. Codes: Unauthenticated, and the login begins anew.</summary>
@@ -47,7 +53,7 @@ public interface IKafkaClient
     /// <summary>The same for all names in a text for people.</summary>
     string LeaveText(string text);
 
-    /// <summary>Null when the client may, else the refusal. Codes: PermissionDenied, Unauthenticated (its credential is over).</summary>
+    /// <summary>Null when the client may, else the refusal. Code: PermissionDenied.</summary>
     Error? Refuse(AccessActions action, ResourceKind kind, string name = "");
 
     /// <summary>For lists: whether the client may know of it.</summary>

@@ -15,17 +15,22 @@ internal sealed partial class SaslAuthenticateRequest
 
 /// <summary>
 /// The logins of a connection: PLAIN (RFC 4616) with an API key as the password, SCRAM (RFC 5802) with the same, which is not sent then, or OAUTHBEARER (RFC 7628) with a token.
+/// A further handshake starts a re-authentication (KIP-368), which must use the same mechanism.
 /// </summary>
 internal sealed class SaslSession(IKafkaClient client)
 {
     private const string ShortScram = "SCRAM-SHA-256";
     private const string LongScram = "SCRAM-SHA-512";
+    private const string Plain = "PLAIN";
+    private const string OAuthBearer = "OAUTHBEARER";
     private const char FieldEnd = '\u0001';
     private const string TokenField = "auth=Bearer ";
 
-    private static readonly string[] Mechanisms = ["PLAIN", ShortScram, LongScram, "OAUTHBEARER"];
+    private static readonly string[] Mechanisms = [Plain, ShortScram, LongScram, OAuthBearer];
 
     private string mechanism = string.Empty;
+    private string? sessionMechanism; // null until the first authentication has succeeded
+    private bool hasHandshake; // since the last authentication
     private bool isHalfway; // the first of two messages has come
 
     /// <summary>The next request is a message of the login without a header: that is how clients go on after the oldest handshake.</summary>
@@ -43,12 +48,29 @@ internal sealed class SaslSession(IKafkaClient client)
         }
 
         SaslAuthenticateRequest login = (SaslAuthenticateRequest)request;
-        string message = Encoding.UTF8.GetString(login.Token);
-        bool isScram = mechanism is ShortScram or LongScram;
-        Result<string> answer = isScram ? await client.ContinueScramAsync(mechanism == LongScram, message, gone) : await LogInAsync(message, gone);
-        isHalfway = isScram && answer.IsOk && !isHalfway;
+        if (sessionMechanism is not null && !hasHandshake)
+        {
+            const string Why = "the connection is already authenticated; start a re-authentication with SaslHandshake";
+            new SaslAuthenticateResponse { Error = KafkaError.IllegalSaslState, Why = Why, Token = [] }.Write(to);
+            return;
+        }
+
+        Result<string> answer = await ContinueAsync(Encoding.UTF8.GetString(login.Token), gone);
+        isHalfway = mechanism is ShortScram or LongScram && answer.IsOk && !isHalfway;
         IsTokenNext = login.IsBare && isHalfway;
         HasFailed = !answer.IsOk;
+        if (HasFailed && ErrorCodes.IsRetriable(answer.Error.Code))
+        {
+            // Clients treat SASL_AUTHENTICATION_FAILED as fatal, but they retry after a disconnect.
+            throw new IOException(answer.Error.Detail);
+        }
+
+        bool isComplete = answer.IsOk && !isHalfway;
+        if (isComplete)
+        {
+            (sessionMechanism, hasHandshake) = (mechanism, false);
+        }
+
         if (login.IsBare)
         {
             to.Raw(answer.TryGet(out string? token, out _) ? token : throw new IOException("the login failed, and this kind of it has no other answer than the end of the connection"));
@@ -60,13 +82,30 @@ internal sealed class SaslSession(IKafkaClient client)
             Error = answer.IsOk ? KafkaError.None : KafkaError.SaslAuthenticationFailed,
             Why = answer.IsOk ? null : answer.Error.Detail,
             Token = answer.IsOk ? Encoding.UTF8.GetBytes(answer.Value) : [],
+
+            // 0 means that the session does not expire. The upper bound keeps clients that compute in nanoseconds from overflowing.
+            LifetimeMillis = isComplete && client.SessionLifetime is { } left
+                ? (long)Math.Clamp(left.TotalMilliseconds, 1, int.MaxValue) : 0,
         }.Write(to);
+    }
+
+    private async ValueTask<Result<string>> ContinueAsync(string message, CancellationToken gone)
+    {
+        if (sessionMechanism is not null && sessionMechanism != mechanism)
+        {
+            return new Error(
+                ErrorCode.Unauthenticated, $"re-authentication must use the SASL mechanism of the session, {sessionMechanism}");
+        }
+
+        return mechanism is ShortScram or LongScram
+            ? await client.ContinueScramAsync(mechanism == LongScram, message, gone)
+            : await LogInAsync(message, gone);
     }
 
     private void Begin(string wanted, Answer to)
     {
         bool isKnown = Mechanisms.Contains(wanted);
-        (mechanism, isHalfway, IsTokenNext) = (wanted, false, isKnown && to.Version == 0);
+        (mechanism, hasHandshake, isHalfway, IsTokenNext) = (wanted, true, false, isKnown && to.Version == 0);
         new SaslHandshakeResponse { Error = isKnown ? KafkaError.None : KafkaError.UnsupportedSaslMechanism, Mechanisms = Mechanisms }.Write(to);
     }
 
@@ -77,8 +116,10 @@ internal sealed class SaslSession(IKafkaClient client)
     private async ValueTask<Result<string>> LogInAsync(string credential, CancellationToken gone)
     {
         string[] parts = credential.Split('\0');
-        Error? refusal = parts.Length == 3 ? await client.LogInAsync(parts[1], parts[2], gone)
-            : credential.Split(FieldEnd).FirstOrDefault(static field => field.StartsWith(TokenField, StringComparison.OrdinalIgnoreCase)) is { } token ? await client.LogInAsync(token[TokenField.Length..], gone)
+        string? token = Array.Find(
+            credential.Split(FieldEnd), static field => field.StartsWith(TokenField, StringComparison.OrdinalIgnoreCase));
+        Error? refusal = mechanism != OAuthBearer && parts.Length == 3 ? await client.LogInAsync(parts[1], parts[2], gone)
+            : mechanism != Plain && token is not null ? await client.LogInAsync(token[TokenField.Length..], gone)
             : new Error(ErrorCode.Unauthenticated, "a PLAIN login has a user and a password, with a zero byte before each; one by OAUTHBEARER has a token");
         return refusal is { } failed ? failed : string.Empty;
     }

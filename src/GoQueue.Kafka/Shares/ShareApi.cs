@@ -30,6 +30,8 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
                 {
                     (polled, error, why) = await PollAsync(group, request.Member, fetch, topics, gone);
                     to.Throttled = await client.CountAsync(QuotaResource.ReadRate, polled?.Partitions.Sum(static one => one.Slices.Sum(static slice => (long)slice.Length)) ?? 0, gone);
+                    error = error == KafkaError.None && polled is not null
+                        ? await AuthorizeAgainAsync(request.Group, polled, names) : error;
                 }
             }
 
@@ -134,6 +136,24 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
         {
             return default; // the node stops
         }
+    }
+
+    /// <summary>An ACL can change while the fetch waits. Messages that the client may no longer read are released.</summary>
+    private async ValueTask<KafkaError> AuthorizeAgainAsync(string group, PollResult polled, ClientNames names)
+    {
+        KafkaError groupError = names.Group(group, AccessActions.Consume, out _);
+        foreach (TopicPartition partition in polled.Partitions.Select(static found => found.Partition))
+        {
+            KafkaError error = groupError != KafkaError.None ? groupError : names.Find(partition.Topic.Value, AccessActions.Consume, out _);
+            if (error != KafkaError.None)
+            {
+                Outcome outcome = Of(partition);
+                (outcome.Found, outcome.Error) = (null, error);
+                await session.ReleaseAsync(partition);
+            }
+        }
+
+        return groupError;
     }
 
     /// <summary>In one poll.</summary>

@@ -107,6 +107,15 @@ internal sealed class ShareSession(IGroupRequests groups)
         return failed;
     }
 
+    /// <summary>Removes a partition from the session and releases its messages without counting a failed delivery.</summary>
+    public async ValueTask ReleaseAsync(TopicPartition partition)
+    {
+        if (partitions.Remove(partition, out HeldMessages? held))
+        {
+            await ReleaseAsync([.. held.All.Select(range => (Receipt?)ReceiptOf(partition, range))]);
+        }
+    }
+
     /// <summary>Gives back what the consumer has, and ends the session. Does nothing without one.</summary>
     public async ValueTask EndAsync()
     {
@@ -114,6 +123,11 @@ internal sealed class ShareSession(IGroupRequests groups)
         partitions.Clear();
         forgotten.Clear();
         next = 0;
+        await ReleaseAsync(left);
+    }
+
+    private async ValueTask ReleaseAsync(Receipt?[] left)
+    {
         if (left.Length > 0)
         {
             await groups.SettleAsync(new SettleRequest(group, Settlement.Extend, left, Delay: TimeSpan.Zero), CancellationToken.None); // what fails comes back when its lease is over

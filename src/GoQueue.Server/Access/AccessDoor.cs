@@ -2,6 +2,7 @@ using GoQueue.Core;
 using GoQueue.Metadata.Access;
 using Grpc.AspNetCore.Server;
 using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Connections.Features;
 
 namespace GoQueue.Server.Access;
 
@@ -9,14 +10,27 @@ namespace GoQueue.Server.Access;
 /// What every request passes once its endpoint is known: who is it, and may it do what the endpoint declares, as far as the route tells. Names in bodies are asked for when they are read.
 /// Afterwards administrative acts go into the audit log.
 /// </summary>
-internal sealed class AccessDoor(AccessGate gate, CallerAuthentication authentication, FailureBrake brake, AccessMetrics metrics, AuditLog audit)
+internal sealed class AccessDoor(
+    AccessGate gate, CallerAuthentication authentication, CredentialCheck credentials, FailureBrake brake,
+    AccessMetrics metrics, AuditLog audit)
 {
     /// <summary>Null when the request may go on. Codes: Unauthenticated, PermissionDenied.</summary>
     public ValueTask<Error?> RefuseAsync(HttpContext http)
     {
-        if (gate.IsOn && http.GetEndpoint() is { } endpoint && endpoint.Metadata.GetMetadata<IAllowAnonymous>() is null)
+        if (http.GetEndpoint() is { } endpoint && endpoint.Metadata.GetMetadata<IAllowAnonymous>() is null)
         {
-            return IdentifyAsync(http, endpoint);
+            if (credentials.RefuseCertificate(Caller.CertificateExpiryOf(http)) is { } expired)
+            {
+                // The client can only present a renewed certificate on a new connection.
+                http.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
+                CountFailure(http, expired);
+                return new ValueTask<Error?>(expired);
+            }
+
+            if (gate.IsOn)
+            {
+                return IdentifyAsync(http, endpoint);
+            }
         }
 
         Note(http);
@@ -47,7 +61,7 @@ internal sealed class AccessDoor(AccessGate gate, CallerAuthentication authentic
 
     private async ValueTask<Error?> IdentifyAsync(HttpContext http, Endpoint endpoint) => await AuthenticateAsync(http) ?? Refuse(http, endpoint);
 
-    /// <summary>Who is it? Null when that is known now. Code: Unauthenticated.</summary>
+    /// <summary>Who is it? Null when that is known now. Codes: Unauthenticated, MetadataUnavailable.</summary>
     public async ValueTask<Error?> AuthenticateAsync(HttpContext http)
     {
         if (await authentication.EstablishAsync(http) is not { } refusal)
@@ -55,17 +69,27 @@ internal sealed class AccessDoor(AccessGate gate, CallerAuthentication authentic
             return null;
         }
 
-        await FailedAsync(http, refusal);
+        if (refusal.Code == ErrorCode.Unauthenticated) // an unreachable issuer is not the client's failure
+        {
+            await FailedAsync(http, refusal);
+        }
+
         return refusal;
     }
 
     /// <summary>Somebody did not prove who it is: that is counted and noted, and whoever goes on like this waits.</summary>
     public ValueTask FailedAsync(HttpContext http, Error refusal)
     {
+        CountFailure(http, refusal);
+        return brake.WaitAsync(Caller.AddressOf(http), http.RequestAborted);
+    }
+
+    /// <summary>Records a rejected credential in the metrics and the audit log.</summary>
+    public void CountFailure(HttpContext http, Error refusal)
+    {
         metrics.Failed();
         Caller caller = Caller.Anonymous(http);
         audit.Counted(caller, "authenticate", caller.Address?.ToString() ?? string.Empty, refusal.Detail);
-        return brake.WaitAsync(caller.Address, http.RequestAborted);
     }
 
     private Error? Refuse(HttpContext http, Endpoint endpoint)

@@ -13,7 +13,8 @@ namespace GoQueue.Server.Access;
 /// The one place that decides who may do what: by the name of a resource and never by whether there is one, so that neither the answer nor its time reveals names. It follows the
 /// metadata log. Hot paths keep a decision as long as <see cref="Policy"/> is the same object.
 /// </summary>
-internal sealed class AccessGate(AccessOptions options, IMetadataView metadata, AccessMetrics metrics, AuditLog audit)
+internal sealed class AccessGate(
+    AccessOptions options, CredentialCheck credentials, IMetadataView metadata, AccessMetrics metrics, AuditLog audit)
 {
     private volatile Compiled compiled = new(AccessRegistry.Empty, TenantRegistry.Empty);
 
@@ -59,6 +60,39 @@ internal sealed class AccessGate(AccessOptions options, IMetadataView metadata, 
 
         Caller caller = http.Caller();
         return Decide(caller, action, kind, name).IsAllowed ? null : Denied(caller, action, kind, name);
+    }
+
+    /// <inheritdoc cref="CredentialCheck.Refuse"/>
+    public Error? RefuseCredential(Caller caller) => credentials.Refuse(caller);
+
+    /// <summary>Checks the credential and one right again after a request has waited. Codes: Unauthenticated, PermissionDenied.</summary>
+    public Error? RefuseAfterWait(HttpContext http, AccessActions action, ResourceKind kind, string name)
+    {
+        Caller caller = http.Caller();
+        return credentials.Refuse(caller) ?? (Decide(caller, action, kind, name).IsAllowed ? null : Denied(caller, action, kind, name));
+    }
+
+    /// <summary>
+    /// Checks the credential and the rights that the route needs again, after a request has waited for messages or for its own body.
+    /// Codes: Unauthenticated, PermissionDenied.
+    /// </summary>
+    public Error? RefuseAfterWait(HttpContext http)
+    {
+        Error? refusal = credentials.Refuse(http.Caller());
+        if (refusal is not null || !IsOn || http.GetEndpoint() is not { } endpoint)
+        {
+            return refusal;
+        }
+
+        IReadOnlyList<NeedsAttribute> needs = endpoint.Metadata.GetOrderedMetadata<NeedsAttribute>();
+        for (int i = 0; i < needs.Count && refusal is null; i++)
+        {
+            NeedsAttribute need = needs[i];
+            string? name = need.Resource == ResourceKind.Cluster ? string.Empty : (string?)http.Request.RouteValues[need.Names];
+            refusal = name is null ? null : RefuseAfterWait(http, need.Action, need.Resource, name);
+        }
+
+        return endpoint.Metadata.GetMetadata<NeedsAdminAttribute>() is null ? refusal : RefuseAllButAdmins(http);
     }
 
     /// <summary>For writes that only name the producer of their transaction. Null when the caller may use its transactional id. Codes: PermissionDenied, MetadataUnavailable.</summary>

@@ -17,7 +17,8 @@ internal sealed class AccessInterceptor(AccessGate gate) : Interceptor
         AuditTrail.Attend(http);
         try
         {
-            if (gate.RefuseBody(http, request) is { } refusal)
+            // The message can arrive long after the headers were authorized.
+            if ((gate.RefuseAfterWait(http) ?? gate.RefuseBody(http, request)) is { } refusal)
             {
                 throw Refusal.Of(refusal);
             }

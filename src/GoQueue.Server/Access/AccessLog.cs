@@ -24,4 +24,10 @@ internal static partial class AccessLog
 
     [LoggerMessage(1702, LogLevel.Error, "The audit log {Path} cannot be written; acts are missing there until it can")]
     public static partial void AuditNotWritten(ILogger log, string path, Exception failure);
+
+    [LoggerMessage(1703, LogLevel.Information, "Loaded {Count} token signing keys from {Location}")]
+    public static partial void SigningKeysLoaded(ILogger log, int count, string location);
+
+    [LoggerMessage(1704, LogLevel.Warning, "Cannot read the token signing keys from {Location}; keys read earlier stay in use: {Reason}")]
+    public static partial void SigningKeysUnavailable(ILogger log, string location, string reason);
 }

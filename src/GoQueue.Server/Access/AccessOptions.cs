@@ -41,6 +41,9 @@ internal sealed record TokenOptions
     /// <summary>A file with a JSON Web Key Set, or its address; null: where the issuer's own description says.</summary>
     public required string? Keys { get; init; }
 
+    /// <summary>How often the keys are read again, which bounds how long a withdrawn key is accepted.</summary>
+    public required TimeSpan KeysRefresh { get; init; }
+
     /// <summary>The claim that names the user.</summary>
     public required string UserClaim { get; init; }
 
@@ -52,6 +55,9 @@ internal sealed record TokenOptions
 
     /// <summary>The claim that names the tenant; null: all belong to the default one.</summary>
     public required string? TenantClaim { get; init; }
+
+    /// <summary>Maps values of the tenant claim to tenants. If empty, the value is the tenant name.</summary>
+    public required IReadOnlyDictionary<string, string> Tenants { get; init; }
 
     /// <summary>How far the clocks may be apart.</summary>
     public required TimeSpan ClockSkew { get; init; }

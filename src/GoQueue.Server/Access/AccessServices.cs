@@ -1,5 +1,4 @@
-using Microsoft.AspNetCore.Authentication;
-using Microsoft.AspNetCore.Authentication.JwtBearer;
+using GoQueue.Server.Grpc.Services;
 
 namespace GoQueue.Server.Access;
 
@@ -13,7 +12,17 @@ internal static class AccessServices
         services.AddSingleton<AccessMetrics>();
         services.AddSingleton<AuditLog>();
         services.AddSingleton<FailureBrake>();
-        services.AddSingleton<CallerAuthentication>();
+        services.AddSingleton(static all => new CredentialCheck(
+            all.GetRequiredService<AccessOptions>(),
+            all.GetService<IssuerKeys>(),
+            all.GetRequiredService<IMetadataView>(),
+            all.GetRequiredService<TimeProvider>()));
+        services.AddSingleton(static all => new CallerAuthentication(
+            all.GetService<KeyAuthentication>(),
+            all.GetService<TokenAuthentication>(),
+            all.GetRequiredService<CredentialCheck>(),
+            all.GetRequiredService<IMetadataView>(),
+            all.GetRequiredService<TimeProvider>()));
         services.AddSingleton<AccessGate>();
         services.AddSingleton<AccessDoor>();
         if (!options.IsOn)
@@ -22,11 +31,13 @@ internal static class AccessServices
         }
 
         services.AddSingleton(all => AdminKey.Load(options.AdminKeyFile, all.GetRequiredService<TimeProvider>()));
-        AuthenticationBuilder schemes = services.AddAuthentication().AddScheme<AuthenticationSchemeOptions, KeyHandler>(KeyHandler.SchemeName, null);
+        services.AddSingleton<KeyAuthentication>();
         if (options.Tokens is { } tokens)
         {
-            schemes.AddJwtBearer();
-            services.AddOptions<JwtBearerOptions>(JwtBearerDefaults.AuthenticationScheme).Configure<TimeProvider>((bearer, time) => TokenAuthentication.Configure(bearer, tokens, time));
+            services.AddSingleton(tokens);
+            services.AddSingleton<IssuerKeys>();
+            services.AddHostedService(static all => all.GetRequiredService<IssuerKeys>());
+            services.AddSingleton<TokenAuthentication>();
         }
 
         return services;

@@ -1,6 +1,8 @@
 using System.Net;
+using System.Security.Cryptography.X509Certificates;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Tenants;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace GoQueue.Server.Access;
 
@@ -40,11 +42,23 @@ internal sealed record Caller
     /// <summary>Of an API key that the cluster keeps: it may be revoked, or expire sooner, while the caller is connected. Null for other credentials.</summary>
     public string? KeyId { get; init; }
 
-    /// <summary>When the credential ends, by the clock; null for never.</summary>
-    public DateTimeOffset? Expires { get; init; }
+    /// <summary>Null for other credentials.</summary>
+    public VerifiedToken? Token { get; init; }
+
+    /// <summary>When the client certificate of the connection expires, whichever credential is used; null without one.</summary>
+    public DateTimeOffset? CertificateExpires { get; init; }
+
+    /// <summary>The cache of <see cref="CredentialCheck"/>.</summary>
+    public CredentialStatus? Status { get; set; }
 
     /// <summary>While authentication is off everybody is this one and may do everything.</summary>
-    public static Caller Anonymous(HttpContext http) => new() { User = string.Empty, Address = AddressOf(http), ClientId = ClientIdOf(http) };
+    public static Caller Anonymous(HttpContext http) => new()
+    {
+        User = string.Empty,
+        Address = AddressOf(http),
+        ClientId = ClientIdOf(http),
+        CertificateExpires = CertificateExpiryOf(http),
+    };
 
     /// <summary>Whoever has shown to have this key.</summary>
     public static Caller Of(AccessKey key, HttpContext http) => new()
@@ -56,8 +70,13 @@ internal sealed record Caller
         KeyId = key.Id,
         Address = AddressOf(http),
         ClientId = ClientIdOf(http),
-        Expires = key.Expires.IsNone ? null : DateTimeOffset.FromUnixTimeMilliseconds(key.Expires.Value),
+        CertificateExpires = CertificateExpiryOf(http),
     };
+
+    /// <summary>The client certificate that the listener verified.</summary>
+    public static X509Certificate2? CertificateOf(HttpContext http) => http.Features.Get<ITlsConnectionFeature>()?.ClientCertificate;
+
+    public static DateTimeOffset? CertificateExpiryOf(HttpContext http) => CertificateOf(http)?.NotAfter.ToUniversalTime();
 
     public static IPAddress? AddressOf(HttpContext http) =>
         http.Connection.RemoteIpAddress is { IsIPv4MappedToIPv6: true } mapped ? mapped.MapToIPv4() : http.Connection.RemoteIpAddress;

@@ -1,111 +1,96 @@
-using System.Security.Claims;
+using System.Net.Http.Headers;
 using System.Security.Cryptography.X509Certificates;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
-using GoQueue.Metadata.Tenants;
 using GoQueue.Server.Connections;
 using GoQueue.Server.Grpc.Services;
-using Microsoft.AspNetCore.Authentication;
-using Microsoft.AspNetCore.Authentication.JwtBearer;
-using Microsoft.AspNetCore.Http.Features;
 
 namespace GoQueue.Server.Access;
 
-/// <summary>Finds out who sends a request: by a key, a token, or the certificate that the listener has checked. What one connection has proved once counts for its next requests.</summary>
-internal sealed class CallerAuthentication(AccessOptions options, IMetadataView metadata, TimeProvider time)
+/// <summary>
+/// Identifies the caller of a request by an API key, a token, or the client certificate that the listener verified. The result is cached
+/// on the connection for as long as <see cref="CredentialCheck"/> accepts it.
+/// </summary>
+/// <param name="keys">Null while authentication is disabled.</param>
+/// <param name="tokens">Null if no issuer is configured.</param>
+internal sealed class CallerAuthentication(
+    KeyAuthentication? keys, TokenAuthentication? tokens, CredentialCheck credentials, IMetadataView metadata, TimeProvider time)
 {
-    /// <summary>Code: Unauthenticated.</summary>
+    /// <summary>Sets the caller of the request. Codes: Unauthenticated, MetadataUnavailable (the issuer is unreachable).</summary>
     public async ValueTask<Error?> EstablishAsync(HttpContext http)
     {
         string header = http.Request.Headers.Authorization.ToString();
         ClientConnection? connection = http.Features.Get<ClientConnection>();
-        AccessRegistry access = metadata.Image.Access;
-        if (connection?.Known is { } known && known.Header == header && ReferenceEquals(known.Access, access) && !IsOver(known.Caller.Expires))
+        if (connection?.Known is { } known && known.Header == header && credentials.Refuse(known.Caller) is null)
         {
             http.Features.Set(known.Caller);
-            http.User = known.Principal;
             return null;
         }
 
-        if (header.Length == 0)
+        if (!(await IdentifyAsync(header, http)).TryGet(out Caller? caller, out Error error))
         {
-            if (http.Connection.ClientCertificate is not { } certificate)
-            {
-                return new Error(ErrorCode.Unauthenticated, "the request does not say who sends it: send 'Authorization: Bearer' with an API key or a token, or a client certificate");
-            }
-
-            Caller holder = CallerOf(certificate, http, access);
-            if (IsOver(holder.Expires))
-            {
-                return new Error(ErrorCode.Unauthenticated, $"what the certificate of {holder.User} stands for has expired; ask an admin for more time (goqueue key create --certificate)");
-            }
-
-            http.Features.Set(holder);
-        }
-        else
-        {
-            bool isToken = KeyHandler.KeyIn(header).Length == 0;
-            if (isToken && options.Tokens is null)
-            {
-                return new Error(ErrorCode.Unauthenticated, "the Authorization header has no API key, and this cluster takes no tokens (auth.jwt-issuer)");
-            }
-
-            AuthenticateResult result = await http.AuthenticateAsync(isToken ? JwtBearerDefaults.AuthenticationScheme : KeyHandler.SchemeName);
-            if (!result.Succeeded)
-            {
-                return new Error(ErrorCode.Unauthenticated, isToken ? TokenFailure.Describe(result.Failure, options.Tokens!) : result.Failure?.Message ?? "the API key is not valid");
-            }
+            return error;
         }
 
-        Caller caller = http.Features.GetRequiredFeature<Caller>();
-        http.User = new ClaimsPrincipal(new ClaimsIdentity([new Claim(ClaimTypes.Name, caller.User)], caller.Credential.ToString()));
-        if (connection is not null)
+        if (credentials.Refuse(caller) is { } ended)
         {
-            connection.Known = new KnownCaller(header, caller, http.User, access);
+            return ended;
         }
 
+        http.Features.Set(caller);
+        connection?.Known = new KnownCaller(header, caller);
         return null;
     }
 
-    /// <summary>Keys that count now, for logins that do not send theirs.</summary>
+    /// <summary>The keys that have not expired, for SCRAM, which does not send a key id.</summary>
     public IEnumerable<AccessKey> KeysInForce()
     {
         UnixMillis now = UnixMillis.From(time);
         return metadata.Image.Access.Keys.Where(key => !key.IsExpired(now));
     }
 
-    /// <summary>When the credential ends as things are now: in the past for a key that was revoked, null for never.</summary>
-    public DateTimeOffset? EndOf(Caller caller) =>
-        caller.KeyId is not { } id ? caller.Expires
-        : !metadata.Image.Access.TryGetKey(id, out AccessKey? key) ? DateTimeOffset.MinValue
-        : Sooner(EndOf(key), caller.Credential == CredentialKind.Certificate ? caller.Expires : null);
-
-    private static DateTimeOffset? EndOf(AccessKey? key) => key is null or { Expires.IsNone: true } ? null : DateTimeOffset.FromUnixTimeMilliseconds(key.Expires.Value);
-
-    private static DateTimeOffset? Sooner(DateTimeOffset? one, DateTimeOffset? other) => one is null || other < one ? other : one;
-
-    public bool IsOver(DateTimeOffset? end) => end is { } over && over <= time.GetUtcNow();
-
-    /// <summary>Whom the key of its common name stands for. Without one that name is the user, and rules say what it may do.</summary>
-    private static Caller CallerOf(X509Certificate2 certificate, HttpContext http, AccessRegistry access)
+    private async ValueTask<Result<Caller>> IdentifyAsync(string header, HttpContext http)
     {
-        string name = certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false) is { Length: > 0 } common ? common : certificate.Subject;
-        AccessKey? key = access.OfCertificate(name);
-        return new Caller
+        if (header.Length == 0)
         {
-            User = key?.User ?? name,
-            Roles = key?.Roles ?? [],
-            Tenant = key?.Tenant ?? TenantName.Default,
-            KeyId = key?.Id,
-            Credential = CredentialKind.Certificate,
-            Address = Caller.AddressOf(http),
-            ClientId = Caller.ClientIdOf(http),
-            Expires = Sooner(EndOf(key), new DateTimeOffset(certificate.NotAfter)),
-        };
+            return Caller.CertificateOf(http) is { } certificate
+                ? CallerOf(certificate, http)
+                : Unauthenticated(
+                    "the request has no credential; send an API key or a token in 'Authorization: Bearer', or a client certificate");
+        }
+
+        if (keys is not null && KeyAuthentication.KeyIn(header) is { Length: > 0 } key)
+        {
+            return keys.Authenticate(key, http);
+        }
+
+        if (tokens is null)
+        {
+            return Unauthenticated(
+                "the Authorization header contains no API key, and token authentication is not configured (auth.jwt-issuer)");
+        }
+
+        return AuthenticationHeaderValue.TryParse(header, out AuthenticationHeaderValue? parsed)
+            && parsed.Scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase) && parsed.Parameter is { } token
+            ? await tokens.AuthenticateAsync(token, http)
+            : Unauthenticated("the Authorization header contains neither an API key nor a bearer token");
     }
+
+    /// <summary>The identity of the key that is registered for the common name. Without such a key, the common name is the user.</summary>
+    private Caller CallerOf(X509Certificate2 certificate, HttpContext http)
+    {
+        string name = certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false) is { Length: > 0 } common
+            ? common
+            : certificate.Subject;
+        Caller caller = metadata.Image.Access.OfCertificate(name) is { } key
+            ? Caller.Of(key, http)
+            : Caller.Anonymous(http) with { User = name };
+        return caller with { Credential = CredentialKind.Certificate };
+    }
+
+    private static Error Unauthenticated(string detail) => new(ErrorCode.Unauthenticated, detail);
 }
 
-/// <summary>What a connection has proved last.</summary>
-/// <param name="Header">The credential; empty for a certificate.</param>
-/// <param name="Access">Keys may have been revoked since.</param>
-internal sealed record KnownCaller(string Header, Caller Caller, ClaimsPrincipal Principal, AccessRegistry Access);
+/// <summary>The most recent successful authentication on a connection.</summary>
+/// <param name="Header">The credential; empty for a client certificate.</param>
+internal sealed record KnownCaller(string Header, Caller Caller);

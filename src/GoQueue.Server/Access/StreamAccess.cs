@@ -6,15 +6,13 @@ namespace GoQueue.Server.Access;
 /// <summary>
 /// The right of one stream or call to topics. A decision is kept for each topic, and taken again when a rule or key changed, so that a batch costs a comparison. One caller at a time.
 /// </summary>
-internal sealed class StreamAccess(AccessGate gate, CallerAuthentication authentication, HttpContext http, AccessActions action)
+internal sealed class StreamAccess(AccessGate gate, HttpContext http, AccessActions action)
 {
-    private readonly Caller? caller = gate.IsOn ? http.Caller() : null;
-    private AccessPolicy? seen;
-    private DateTimeOffset? end;
+    private readonly Caller caller = http.Caller();
     private (ProducerId Producer, AccessPolicy? Policy) transaction = (ProducerId.None, null); // decided last
 
     /// <summary>How the cluster calls the topic that the caller names so.</summary>
-    public string Enter(string topic) => caller?.Names.Enter(topic) ?? topic;
+    public string Enter(string topic) => gate.IsOn ? caller.Names.Enter(topic) : topic;
 
     /// <summary>A refusal as the caller is to read it.</summary>
     public Error Leave(Error refusal) => http.Shown(refusal);
@@ -23,23 +21,13 @@ internal sealed class StreamAccess(AccessGate gate, CallerAuthentication authent
     /// <param name="decided">The decision about this topic, kept by whoever keeps the topic.</param>
     public Error? Refuse(string topic, ref AccessPolicy? decided)
     {
-        if (caller is null)
+        Error? ended = gate.RefuseCredential(caller);
+        if (ended is not null || !gate.IsOn)
         {
-            return null;
+            return ended;
         }
 
         AccessPolicy now = gate.Policy;
-        if (!ReferenceEquals(seen, now))
-        {
-            seen = now;
-            end = authentication.EndOf(caller);
-        }
-
-        if (authentication.IsOver(end))
-        {
-            return new Error(ErrorCode.Unauthenticated, "the credential that the stream began with has expired or was revoked; begin another one");
-        }
-
         if (ReferenceEquals(decided, now))
         {
             return null;
@@ -59,7 +47,7 @@ internal sealed class StreamAccess(AccessGate gate, CallerAuthentication authent
     /// <param name="producer">None for a batch outside of transactions.</param>
     public Error? RefuseTransaction(ProducerId producer)
     {
-        if (caller is null || producer.IsNone)
+        if (!gate.IsOn || producer.IsNone)
         {
             return null;
         }

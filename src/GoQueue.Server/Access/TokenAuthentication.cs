@@ -1,127 +1,89 @@
-using System.Security.Claims;
+using System.Buffers.Text;
 using System.Text.Json;
-using GoQueue.Metadata.Tenants;
-using Microsoft.AspNetCore.Authentication.JwtBearer;
-using Microsoft.IdentityModel.Protocols;
-using Microsoft.IdentityModel.Protocols.OpenIdConnect;
+using GoQueue.Core;
+using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 
 namespace GoQueue.Server.Access;
 
-/// <summary>JWT bearer tokens, checked by ASP.NET Core: signature, issuer, audience and times. Here is where its keys come from, and who a token stands for.</summary>
-internal static class TokenAuthentication
+/// <summary>Verifies JWT bearer tokens: signature, issuer, audience and lifetime. <see cref="TokenClaims"/> reads the identity.</summary>
+internal sealed class TokenAuthentication(TokenOptions options, IssuerKeys issuer)
 {
-    public static void Configure(JwtBearerOptions bearer, TokenOptions tokens, TimeProvider time)
+    /// <summary>Asymmetric only: with a shared secret, every party that verifies tokens could also issue them.</summary>
+    private static readonly string[] Algorithms = ["RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512"];
+
+    /// <summary>Later expiry times are capped, so that adding the clock skew cannot overflow.</summary>
+    private static readonly DateTime LatestExpiry = new(9000, 1, 1, 0, 0, 0, DateTimeKind.Utc);
+
+    private readonly JsonWebTokenHandler handler = new() { MapInboundClaims = false };
+
+    /// <summary>Codes: Unauthenticated, MetadataUnavailable (the signing key is unknown and the issuer is unreachable).</summary>
+    public async ValueTask<Result<Caller>> AuthenticateAsync(string token, HttpContext http)
     {
-        bearer.MapInboundClaims = false;
-        bearer.TimeProvider = time;
-        bearer.TokenValidationParameters = new TokenValidationParameters
+        TokenValidationResult result = await ValidateAsync(token);
+        if (result.Exception is SecurityTokenInvalidSignatureException)
         {
-            ValidIssuer = tokens.Issuer,
-            ValidAudience = tokens.Audience,
-            ClockSkew = tokens.ClockSkew,
-            NameClaimType = tokens.UserClaim,
-            RequireExpirationTime = true,
-            RequireSignedTokens = true,
-
-            // Only where the issuer alone can sign: with a shared secret everybody who checks could.
-            ValidAlgorithms = ["RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512"],
-        };
-        if (tokens.Keys is { } keys)
-        {
-            bool isAddress = keys.Contains("://", StringComparison.Ordinal);
-            IDocumentRetriever retriever = isAddress ? new HttpDocumentRetriever { RequireHttps = !IsLoopback(keys) } : new FileDocumentRetriever();
-            bearer.ConfigurationManager = new ConfigurationManager<OpenIdConnectConfiguration>(keys, new KeySetRetriever(), retriever);
-        }
-        else
-        {
-            bearer.Authority = tokens.Issuer;
-            bearer.RequireHttpsMetadata = !IsLoopback(tokens.Issuer);
-        }
-
-        bearer.Events = new JwtBearerEvents
-        {
-            OnTokenValidated = context =>
+            // The issuer may have rolled its keys over, with a new key id or with the same one.
+            bool isCurrent = await issuer.RefreshAsync(http.RequestAborted);
+            result = await ValidateAsync(token);
+            if (!isCurrent && result.Exception is SecurityTokenSignatureKeyNotFoundException)
             {
-                if (context.Principal?.FindFirst(tokens.UserClaim)?.Value is not { Length: > 0 } user)
-                {
-                    context.Fail($"the token has no claim {tokens.UserClaim}, which names the user");
-                    return Task.CompletedTask;
-                }
+                return new Error(
+                    ErrorCode.MetadataUnavailable,
+                    "the token cannot be verified because the issuer's signing keys are unavailable; retry later");
+            }
+        }
 
-                string tenant = (tokens.TenantClaim is { } claim ? context.Principal.FindFirst(claim)?.Value : null) ?? TenantName.Default;
-                if (TenantName.Validate(tenant) is { } misnamed)
-                {
-                    context.Fail($"the token's claim {tokens.TenantClaim} names no tenant: {misnamed.Detail}");
-                    return Task.CompletedTask;
-                }
+        if (!result.IsValid || result.SecurityToken is not JsonWebToken verified)
+        {
+            return new Error(ErrorCode.Unauthenticated, TokenFailure.Describe(result.Exception, options));
+        }
 
-                context.HttpContext.Features.Set(new Caller
-                {
-                    User = user,
-                    Tenant = tenant,
-                    Roles = [.. RolesIn(context.Principal, tokens.RolesClaim).Select(role => tokens.Roles.GetValueOrDefault(role, role))],
-                    Credential = CredentialKind.Token,
-                    Address = Caller.AddressOf(context.HttpContext),
-                    ClientId = Caller.ClientIdOf(context.HttpContext),
-                    Expires = new DateTimeOffset(context.SecurityToken.ValidTo, TimeSpan.Zero) + tokens.ClockSkew,
-                });
-                return Task.CompletedTask;
-            },
+        if (!ReadIdentity(verified).TryGet(out TokenIdentity? identity, out Error error))
+        {
+            return error;
+        }
+
+        DateTimeOffset expires = new(verified.ValidTo < LatestExpiry ? verified.ValidTo : LatestExpiry, TimeSpan.Zero);
+        return Caller.Anonymous(http) with
+        {
+            User = identity.User,
+            Tenant = identity.Tenant,
+            Roles = identity.Roles,
+            Credential = CredentialKind.Token,
+            Token = new VerifiedToken(expires, SigningKeySet.ThumbprintOf(verified.SigningKey)),
         };
     }
 
-    /// <summary>One text or many; with a dot, inside an object, as <c>realm_access.roles</c> has them.</summary>
-    private static IEnumerable<string> RolesIn(ClaimsPrincipal token, string path)
+    private Result<TokenIdentity> ReadIdentity(JsonWebToken token)
     {
-        string[] steps = path.Split('.');
-        if (token.FindFirst(path) is not null || steps.Length == 1)
-        {
-            return token.FindAll(path).SelectMany(static claim => claim.Value.Split(' ', StringSplitOptions.RemoveEmptyEntries)); // `scope` has them in one text
-        }
-
-        if (token.FindFirst(steps[0])?.Value is not { } json)
-        {
-            return [];
-        }
-
         try
         {
-            using JsonDocument document = JsonDocument.Parse(json);
-            JsonElement at = document.RootElement;
-            foreach (string step in steps.Skip(1))
-            {
-                if (at.ValueKind != JsonValueKind.Object || !at.TryGetProperty(step, out at))
-                {
-                    return [];
-                }
-            }
-
-            return at.ValueKind == JsonValueKind.Array
-                ? [.. at.EnumerateArray().Where(static role => role.ValueKind == JsonValueKind.String).Select(static role => role.GetString()!)]
-                : at.ValueKind == JsonValueKind.String ? [at.GetString()!] : [];
+            return TokenClaims.Read(JsonElement.Parse(Base64Url.DecodeFromChars(token.EncodedPayload)), options);
         }
-        catch (JsonException)
+        catch (Exception malformed) when (malformed is JsonException or FormatException or InvalidOperationException)
         {
-            return [];
+            return new Error(ErrorCode.Unauthenticated, "the claims of the token are not valid JSON");
         }
     }
 
-    private static bool IsLoopback(string address) => Uri.TryCreate(address, UriKind.Absolute, out Uri? uri) && uri.IsLoopback;
-
-    /// <summary>A key set alone, where the handler expects a whole description of the issuer.</summary>
-    private sealed class KeySetRetriever : IConfigurationRetriever<OpenIdConnectConfiguration>
+    private Task<TokenValidationResult> ValidateAsync(string token)
     {
-        public async Task<OpenIdConnectConfiguration> GetConfigurationAsync(string address, IDocumentRetriever retriever, CancellationToken cancel)
+        SigningKeySet keys = issuer.Current;
+        return handler.ValidateTokenAsync(token, new TokenValidationParameters
         {
-            JsonWebKeySet keys = new(await retriever.GetDocumentAsync(address, cancel));
-            OpenIdConnectConfiguration configuration = new() { JsonWebKeySet = keys };
-            foreach (SecurityKey key in keys.GetSigningKeys())
-            {
-                configuration.SigningKeys.Add(key);
-            }
-
-            return configuration;
-        }
+            IssuerSigningKeys = keys.Keys,
+            ValidIssuers = [options.Issuer, keys.DiscoveredIssuer ?? options.Issuer],
+            ValidAudience = options.Audience,
+            ValidAlgorithms = Algorithms,
+            ClockSkew = options.ClockSkew,
+            RequireExpirationTime = true,
+            RequireSignedTokens = true,
+        });
     }
 }
+
+/// <summary>What can end a token after it has been verified.</summary>
+/// <param name="Expires">The <c>exp</c> claim.</param>
+/// <param name="SigningKey">The thumbprint of the key that signed the token.</param>
+internal sealed record VerifiedToken(DateTimeOffset Expires, string SigningKey);

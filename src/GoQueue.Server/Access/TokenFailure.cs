@@ -1,4 +1,3 @@
-using Microsoft.AspNetCore.Authentication;
 using Microsoft.IdentityModel.Tokens;
 
 namespace GoQueue.Server.Access;
@@ -16,9 +15,6 @@ internal static class TokenFailure
         SecurityTokenSignatureKeyNotFoundException => "the token is signed with a key that the issuer does not publish",
         SecurityTokenInvalidSignatureException => "the signature of the token does not fit it",
         SecurityTokenNoExpirationException => "the token never expires, and such ones are not taken",
-        AuthenticationFailureException own => own.Message,
-        SecurityTokenException or ArgumentException => "the Authorization header has neither an API key nor a token that can be read",
-        null => "the Authorization header has neither an API key nor a token",
-        _ => "the keys of the token issuer cannot be read now; call again soon",
+        _ => "the Authorization header has neither an API key nor a token that can be read",
     };
 }

@@ -1,3 +1,4 @@
+using GoQueue.Metadata.Tenants;
 using GoQueue.Server.Access;
 
 namespace GoQueue.Server.Configuration;
@@ -18,14 +19,29 @@ internal static class AccessCatalog
 
     public static readonly Option<string> Keys = Text("auth.jwt-keys", ClusterTexts.None, "none, a file, or an https address", "The issuer's JSON Web Key Set. Without it the issuer's own description is asked, at its address and /.well-known/openid-configuration.");
 
-    public static readonly Option<string> UserClaim = Text("auth.jwt-user-claim", "sub", "the name of a claim", "The claim that names the user.");
+    public static readonly Option<TimeSpan> KeysRefresh = OptionKinds.Duration("auth.jwt-keys-refresh", "1m", "1s", "1d",
+        "How often the node reads the issuer's signing keys again. A withdrawn key is rejected after the next read.");
 
-    public static readonly Option<string> RolesClaim = Text("auth.jwt-roles-claim", "roles", "the name of a claim", "The claim with the roles. A dot leads into an object: realm_access.roles.");
+    public static readonly Option<string> UserClaim = Text("auth.jwt-user-claim", "sub", "a claim name or a dotted path",
+        "The claim that contains the user name. A token without it is rejected.");
 
-    public static readonly Option<string> Roles = OptionKinds.Text("auth.jwt-roles", ClusterTexts.None, "none, or theirs=ours,theirs=ours,...", static text => TryRoles(text, out _),
-        "What the issuer's roles are here, such as broker-admins=admin. Others keep their names.");
+    public static readonly Option<string> RolesClaim = Text(
+        "auth.jwt-roles-claim", TokenClaims.DefaultRolesClaim, "a claim name or a dotted path",
+        "The claim that contains the roles, such as realm_access.roles. A token without it is rejected, unless the claim is the default.");
 
-    public static readonly Option<string> TenantClaim = Text("auth.jwt-tenant-claim", ClusterTexts.None, "none, or the name of a claim", "The claim that names the tenant. Who has none belongs to the default one.");
+    public static readonly Option<string> Roles = OptionKinds.Text(
+        "auth.jwt-roles", ClusterTexts.None, "none, or value=role,value=role,...",
+        static text => MappingOf(text) is not null,
+        "Maps values of the roles claim to roles, such as broker-admins=admin. Unmapped values are used as role names.");
+
+    public static readonly Option<string> TenantClaim = Text(
+        "auth.jwt-tenant-claim", ClusterTexts.None, "none, a claim name or a dotted path",
+        "The claim that contains the tenant. A token without it is rejected. With none, every token belongs to the default tenant.");
+
+    public static readonly Option<string> Tenants = OptionKinds.Text(
+        "auth.jwt-tenants", ClusterTexts.None, "none, or value=tenant,value=tenant,...",
+        static text => MappingOf(text)?.Values.All(static tenant => TenantName.Validate(tenant) is null) == true,
+        "Maps values of the tenant claim, such as GUIDs, to tenants. If set, a token must map to exactly one tenant.");
 
     public static readonly Option<TimeSpan> ClockSkew = OptionKinds.Duration("auth.jwt-clock-skew", "30s", "0s", "10m", "How far the clocks of the issuer and the nodes may be apart.");
 
@@ -37,7 +53,20 @@ internal static class AccessCatalog
 
     public static readonly Option<int> AuditFiles = OptionKinds.Number("audit.max-files", 10, 1, 1000, "files", "Files that were set aside and are kept.");
 
-    public static IReadOnlyList<Option> All { get; } = [Enabled, AdminKeyFile, Issuer, Audience, Keys, UserClaim, RolesClaim, Roles, TenantClaim, ClockSkew, OpenMetrics, AuditFile, AuditBytes, AuditFiles];
+    public static IReadOnlyList<Option> All { get; } =
+    [
+        Enabled, AdminKeyFile, Issuer, Audience, Keys, KeysRefresh, UserClaim, RolesClaim, Roles, TenantClaim, Tenants, ClockSkew,
+        OpenMetrics, AuditFile, AuditBytes, AuditFiles,
+    ];
+
+    /// <summary>Reports options that are invalid only in combination.</summary>
+    public static void Check(EffectiveConfiguration values, List<string> problems)
+    {
+        if (!ClusterTexts.IsNone(values.Get(Tenants)) && ClusterTexts.IsNone(values.Get(TenantClaim)))
+        {
+            problems.Add($"{Tenants.Key} ({values.SourceOf(Tenants)}): set {TenantClaim.Key} to the claim whose values are mapped");
+        }
+    }
 
     public static AccessOptions Bind(EffectiveConfiguration values)
     {
@@ -53,10 +82,12 @@ internal static class AccessCatalog
                 Issuer = issuer,
                 Audience = values.Get(Audience),
                 Keys = ClusterTexts.TextOrNone(values.Get(Keys)),
+                KeysRefresh = values.Get(KeysRefresh),
                 UserClaim = values.Get(UserClaim),
                 RolesClaim = values.Get(RolesClaim),
-                Roles = TryRoles(values.Get(Roles), out Dictionary<string, string> roles) ? roles : new Dictionary<string, string>(StringComparer.Ordinal),
+                Roles = MappingOf(values.Get(Roles))!,
                 TenantClaim = ClusterTexts.TextOrNone(values.Get(TenantClaim)),
+                Tenants = MappingOf(values.Get(Tenants))!,
                 ClockSkew = values.Get(ClockSkew),
             },
             Audit = new AuditOptions
@@ -68,11 +99,14 @@ internal static class AccessCatalog
         };
     }
 
-    private static bool TryRoles(string text, out Dictionary<string, string> roles)
+    /// <summary>Null if the text is not a list of <c>value=name</c> pairs with distinct values.</summary>
+    private static Dictionary<string, string>? MappingOf(string text)
     {
-        Dictionary<string, string> read = new(StringComparer.Ordinal);
-        roles = read; // a lambda cannot use the parameter
-        return ClusterTexts.IsNone(text) || text.Split(',', StringSplitOptions.TrimEntries).All(pair => pair.LastIndexOf('=') is var at and > 0 && at < pair.Length - 1 && read.TryAdd(pair[..at], pair[(at + 1)..]));
+        Dictionary<string, string> mapping = new(StringComparer.Ordinal);
+        bool isValid = ClusterTexts.IsNone(text) || text.Split(',', StringSplitOptions.TrimEntries).All(pair =>
+            pair.LastIndexOf('=') is var at and > 0 && at < pair.Length - 1
+            && mapping.TryAdd(TokenClaims.Normalize(pair[..at].TrimEnd()), pair[(at + 1)..].TrimStart()));
+        return isValid ? mapping : null;
     }
 
     private static Option<string> Text(string key, string fallback, string allowed, string summary) => OptionKinds.Text(key, fallback, allowed, static text => text.Trim().Length > 0, summary);

@@ -48,7 +48,10 @@ internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing le
     {
         IReadOnlyList<TopicPartition>? owned = request.Owned is null ? null : mapping.Existing(request.Owned.Partitions.Select(static one => (one.Topic, one.Partition)));
         HeartbeatRequest heartbeat = new(request.Group, request.Member, request.Epoch, owned) { MaxWait = TimeSpan.FromMilliseconds(request.WaitMs) };
-        return mapping.ToWire((await broker.Groups.HeartbeatAsync(heartbeat, context.CancellationToken)).OrRefuse());
+        Result<HeartbeatResult> assignment = await broker.Groups.HeartbeatAsync(heartbeat, context.CancellationToken);
+        return access.RefuseAfterWait(context.GetHttpContext(), AccessActions.Consume, ResourceKind.Group, request.Group) is { } denied
+            ? throw Refusal.Of(denied)
+            : mapping.ToWire(assignment.OrRefuse());
     }
 
     [Needs(AccessActions.Consume, ResourceKind.Group)]

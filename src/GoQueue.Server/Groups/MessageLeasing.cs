@@ -36,23 +36,26 @@ internal sealed class MessageLeasing(BrokerPorts broker, AccessGate access, Quot
 
         Result<PollResult> polled = await PollAsync(request, callerGone);
         await quotas.HaveReadAsync(http, polled.IsOk ? polled.Value.Partitions.Sum(static partition => partition.Slices.Sum(static slice => (long)slice.Length)) : 0);
-        if (!access.IsOn || !polled.TryGet(out PollResult? found, out _))
+        if (!polled.TryGet(out PollResult? found, out _))
         {
             return polled;
         }
 
-        // A member reads what its group was told to, which need not be what this caller may read.
+        // The credential or an ACL can end during the wait. A member also receives the topics of its group, which it may have no right to.
+        Error? refusal = access.RefuseAfterWait(http, AccessActions.Consume, ResourceKind.Group, request.Group);
         foreach (PolledPartition partition in found.Partitions)
         {
-            if (access.Refuse(http, AccessActions.Consume, ResourceKind.Topic, partition.Topic) is { } denied)
-            {
-                await GiveBackAsync(request.Group, found);
-                found.Dispose();
-                return denied;
-            }
+            refusal ??= access.RefuseAfterWait(http, AccessActions.Consume, ResourceKind.Topic, partition.Topic);
         }
 
-        return polled;
+        if (refusal is not { } denied)
+        {
+            return polled;
+        }
+
+        await GiveBackAsync(request.Group, found);
+        found.Dispose();
+        return denied;
     }
 
     private async ValueTask<Result<PollResult>> PollAsync(PollRequest request, CancellationToken callerGone)

@@ -1,5 +1,6 @@
 using GoQueue.Broker.Requests;
 using GoQueue.Metadata.Quorum;
+using GoQueue.Server.Access;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Formation;
 using GoQueue.Server.Hosting;
@@ -20,8 +21,10 @@ internal static class HealthEndpoints
         NodeShortages shortages = endpoints.ServiceProvider.GetRequiredService<NodeShortages>();
         CertificateWatch certificates = endpoints.ServiceProvider.GetRequiredService<CertificateWatch>();
         PeerPortGuard peerPort = endpoints.ServiceProvider.GetRequiredService<PeerPortGuard>();
+        IssuerKeys? issuer = endpoints.ServiceProvider.GetService<IssuerKeys>();
         ServerOptions options = endpoints.ServiceProvider.GetRequiredService<ServerOptions>();
-        endpoints.MapGet("/health", context => AnswerAsync(context, StatusCodes.Status200OK, HealthOf(broker, shortages, certificates, peerPort)))
+        endpoints.MapGet("/health", context =>
+                AnswerAsync(context, StatusCodes.Status200OK, HealthOf(broker, shortages, certificates, peerPort, issuer)))
             .Documented("Liveness", "200 as long as the process answers at all, with what this node is short of and what it knows of its cluster.", "Health", new Returns(200, typeof(HealthAnswer))).AllowAnonymous();
         endpoints.MapGet("/ready", context => ReadyAsync(context, node, readiness, shortages))
             .Documented("Readiness", "200 while the node takes requests; 503 while it recovers, joins its cluster and catches up after the start, while it is fenced or out of memory, and from when it was told to stop.", "Health",
@@ -43,10 +46,11 @@ internal static class HealthEndpoints
         return AnswerAsync(context, StatusCodes.Status503ServiceUnavailable, new HealthAnswer { Status = status, Reasons = reasons });
     }
 
-    private static HealthAnswer HealthOf(BrokerPorts broker, NodeShortages shortages, CertificateWatch certificates, PeerPortGuard peerPort)
+    private static HealthAnswer HealthOf(
+        BrokerPorts broker, NodeShortages shortages, CertificateWatch certificates, PeerPortGuard peerPort, IssuerKeys? issuer)
     {
         IReadOnlyList<string> problems = shortages.Problems();
-        string[] warnings = [.. peerPort.Warnings(), .. certificates.Warnings()];
+        string[] warnings = [.. peerPort.Warnings(), .. certificates.Warnings().Append(issuer?.Warning).OfType<string>()];
         return new HealthAnswer
         {
             Status = "ok",

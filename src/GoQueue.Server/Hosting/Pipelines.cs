@@ -32,22 +32,12 @@ internal static class Pipelines
         {
             if (!isOpen && await access.RefuseMetricsAsync(context) is { } refusal)
             {
-                await AnswerAsync(context, refusal);
+                await Problem.WriteAsync(context, refusal);
                 return;
             }
 
             await metrics.HandleAsync(context);
         });
-    }
-
-    private static Task AnswerAsync(HttpContext context, Error refusal)
-    {
-        if (refusal.Code == ErrorCode.Unauthenticated)
-        {
-            context.Response.Headers.WWWAuthenticate = "Bearer";
-        }
-
-        return Problem.WriteAsync(context, refusal);
     }
 
     private static void Http(IApplicationBuilder branch)
@@ -77,7 +67,7 @@ internal static class Pipelines
             RegistryRequest.RestoreSubject(context);
             if ((await access.RefuseAsync(context) ?? await quotas.AdmitAsync(context) ?? PlannedCall.FindIgnored(context)) is { } refusal)
             {
-                await AnswerAsync(context, refusal);
+                await Problem.WriteAsync(context, refusal);
                 return;
             }
 

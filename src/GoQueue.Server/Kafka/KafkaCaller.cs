@@ -33,24 +33,27 @@ internal sealed class KafkaCaller : IKafkaClient
     private readonly AccessDoor access;
     private readonly CallerAuthentication authentication;
     private readonly QuotaGate quotas;
-    private readonly IServiceScopeFactory scopes;
+    private readonly CredentialCheck credentials;
     private readonly HashSet<(AccessActions Action, ResourceKind Kind, string Name)> allowed = [];
     private AccessPolicy? seen;
-    private DateTimeOffset? end;
     private bool isKnown;
+    private Caller? principal; // of the first SASL authentication
     private string? clientId;
     private ScramLogin? scram; // between its two messages
 
-    public KafkaCaller(ConnectionContext connection, AccessGate gate, AccessDoor access, CallerAuthentication authentication, QuotaGate quotas, IServiceScopeFactory scopes)
+    public KafkaCaller(
+        ConnectionContext connection, AccessGate gate, AccessDoor access, CallerAuthentication authentication, CredentialCheck credentials,
+        QuotaGate quotas)
     {
         this.connection = connection;
         this.gate = gate;
         this.access = access;
         this.authentication = authentication;
         this.quotas = quotas;
-        this.scopes = scopes;
+        this.credentials = credentials;
         Open = connection.Features.Get<ClientConnection>();
         http.Features.Set(Open);
+        http.Features.Set(connection.Features.Get<ITlsConnectionFeature>());
         http.Connection.RemoteIpAddress = (connection.RemoteEndPoint as IPEndPoint)?.Address;
     }
 
@@ -59,6 +62,19 @@ internal sealed class KafkaCaller : IKafkaClient
     public string Software { get; set; } = string.Empty;
 
     public bool MustLogIn => gate.IsOn && !isKnown;
+
+    public TimeSpan? SessionLifetime => isKnown ? credentials.LifetimeOf(http.Caller()) : null;
+
+    public Error? RefuseSession()
+    {
+        Error? refusal = credentials.Refuse(http.Caller());
+        if (refusal is { } ended)
+        {
+            access.CountFailure(http, ended);
+        }
+
+        return refusal;
+    }
 
     public void AcknowledgeReceived()
     {
@@ -122,9 +138,9 @@ internal sealed class KafkaCaller : IKafkaClient
         {
             scram = login;
         }
-        else
+        else if (BeginSession(Caller.Of(key, http)) is { } refusal)
         {
-            Know(Caller.Of(key, http));
+            return refusal;
         }
 
         return answer;
@@ -150,12 +166,6 @@ internal sealed class KafkaCaller : IKafkaClient
         {
             seen = now;
             allowed.Clear();
-            end = authentication.EndOf(http.Caller());
-        }
-
-        if (authentication.IsOver(end))
-        {
-            return new Error(ErrorCode.Unauthenticated, "the credential of the connection has expired or was revoked; log in with another one");
         }
 
         if (allowed.Contains((action, kind, name)))
@@ -231,17 +241,42 @@ internal sealed class KafkaCaller : IKafkaClient
         http.Features.Set(http.Caller() with { ClientId = Caller.ClientIdOf(http) });
     }
 
-    /// <summary>Each login has a request of its own, since ASP.NET Core keeps the result of the first.</summary>
+    /// <param name="header">Empty to authenticate by the client certificate.</param>
     private async ValueTask<Error?> EstablishAsync(string header, CancellationToken cancellationToken)
     {
-        await using AsyncServiceScope scope = scopes.CreateAsyncScope();
-        DefaultHttpContext login = new() { RequestServices = scope.ServiceProvider, RequestAborted = cancellationToken };
+        DefaultHttpContext login = new() { RequestAborted = cancellationToken };
         login.Connection.RemoteIpAddress = http.Connection.RemoteIpAddress;
-        login.Connection.ClientCertificate = header.Length == 0 ? connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate : null;
+        login.Features.Set(http.Features.Get<ITlsConnectionFeature>());
         login.Request.Headers.Authorization = header;
-        Error? refusal = await access.AuthenticateAsync(login);
-        Know(refusal is null ? login.Caller() : null);
-        return refusal;
+        if (await access.AuthenticateAsync(login) is { } refusal)
+        {
+            Know(null);
+            return refusal;
+        }
+
+        if (header.Length > 0)
+        {
+            return BeginSession(login.Caller());
+        }
+
+        Know(login.Caller()); // SASL can still replace this identity
+        return null;
+    }
+
+    /// <summary>Re-authentication must keep the principal: the connection holds its transactions, leases and prefetched records.</summary>
+    private Error? BeginSession(Caller caller)
+    {
+        principal ??= caller;
+        if (principal.User == caller.User && principal.Tenant == caller.Tenant)
+        {
+            Know(caller);
+            return null;
+        }
+
+        Know(null);
+        Error changed = new(ErrorCode.Unauthenticated, $"re-authentication cannot change the principal from {principal} to {caller}");
+        access.CountFailure(http, changed);
+        return changed;
     }
 
     private void Know(Caller? caller)

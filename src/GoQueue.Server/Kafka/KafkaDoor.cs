@@ -15,7 +15,9 @@ using Microsoft.AspNetCore.Http.Features;
 namespace GoQueue.Server.Kafka;
 
 /// <summary>Hands connections of the Kafka listener to the project that speaks its protocol, with the broker's operations and the checks that the other listeners have.</summary>
-internal sealed class KafkaDoor(KafkaPorts ports, AccessGate gate, AccessDoor access, CallerAuthentication authentication, QuotaGate quotas, IServiceScopeFactory scopes, ServerOptions options, IMeterFactory meters, TimeProvider time, ILogger<KafkaDoor> log)
+internal sealed class KafkaDoor(
+    KafkaPorts ports, AccessGate gate, AccessDoor access, CallerAuthentication authentication, CredentialCheck credentials,
+    QuotaGate quotas, ServerOptions options, IMeterFactory meters, TimeProvider time, ILogger<KafkaDoor> log)
 {
     private readonly KafkaListener listener = new(ports, new KafkaLimits { RequestTimeout = options.Http.HeaderTimeout }, meters, time, log);
 
@@ -38,7 +40,7 @@ internal sealed class KafkaDoor(KafkaPorts ports, AccessGate gate, AccessDoor ac
             return; // it comes again, or goes to another node
         }
 
-        KafkaCaller caller = new(connection, gate, access, authentication, quotas, scopes);
+        KafkaCaller caller = new(connection, gate, access, authentication, credentials, quotas);
         await caller.KnowByCertificateAsync();
         if (mark.IsEncrypted || StreamOf(connection) is not { } socket)
         {

@@ -34,6 +34,11 @@ internal static class Problem
         bool isRetriable = IsRetriable(error.Code, isRecognised);
         response.StatusCode = status ?? ErrorMapping.ToHttpStatus(error.Code);
         response.ContentType = "application/problem+json";
+        if (error.Code == ErrorCode.Unauthenticated)
+        {
+            response.Headers.WWWAuthenticate = "Bearer";
+        }
+
         if (isRetriable)
         {
             response.Headers.RetryAfter = error.Code == ErrorCode.DiskFull ? "10" : "1";

@@ -56,16 +56,42 @@ internal sealed class RestContext(
 
     public MovedMessages Moved() => new(Partitions, metadata, Time);
 
-    public ValueTask<Result<RequestBody>> ReadBodyAsync(HttpContext context) => RequestBody.ReadAsync(context, Limits, bodyMemory);
+    /// <summary>The body can arrive long after the headers, so the caller is authorized again.</summary>
+    public async ValueTask<Result<RequestBody>> ReadBodyAsync(HttpContext context)
+    {
+        Result<RequestBody> body = await RequestBody.ReadAsync(context, Limits, bodyMemory);
+        if (!body.IsOk || Access.RefuseAfterWait(context) is not { } refusal)
+        {
+            return body;
+        }
+
+        body.Value.Dispose();
+        return refusal;
+    }
 
     public static bool Publishes(HttpContext context) =>
         context.GetEndpoint()?.Metadata.GetOrderedMetadata<NeedsAttribute>().Any(static need => need is { Action: AccessActions.Publish, Resource: ResourceKind.Topic }) == true;
 
     /// <summary>Null: the problem is answered already. What is to be published waits as quotas say.</summary>
-    public ValueTask<RequestBody?> ReadJsonAsync(HttpContext context) =>
-        Quotas.IsOn && Publishes(context)
-            ? ReadThrottledAsync(context)
-            : RequestBody.ReadJsonAsync(context, Limits, bodyMemory);
+    public async ValueTask<RequestBody?> ReadJsonAsync(HttpContext context)
+    {
+        if (await RequestBody.ReadJsonAsync(context, Limits, bodyMemory) is not { } body)
+        {
+            return null;
+        }
+
+        Error? exceeded = Quotas.IsOn && Publishes(context)
+            ? await Quotas.EnterAsync(context, QuotaResource.PublishRate, body.Span.Length)
+            : null;
+        if ((exceeded ?? Access.RefuseAfterWait(context)) is not { } refusal)
+        {
+            return body;
+        }
+
+        body.Dispose();
+        await Problem.WriteAsync(context, refusal);
+        return null;
+    }
 
     /// <summary>A body that is a message of the protocol in JSON. Null: the problem is answered already. An empty body stands for one without fields.</summary>
     public async Task<T?> ReadMessageAsync<T>(HttpContext context)
@@ -135,19 +161,6 @@ internal sealed class RestContext(
         }
 
         await Problem.WriteAsync(context, problem);
-        return null;
-    }
-
-    private async ValueTask<RequestBody?> ReadThrottledAsync(HttpContext context)
-    {
-        RequestBody? body = await RequestBody.ReadJsonAsync(context, Limits, bodyMemory);
-        if (body is null || await Quotas.EnterAsync(context, QuotaResource.PublishRate, body.Span.Length) is not { } exceeded)
-        {
-            return body;
-        }
-
-        body.Dispose();
-        await Problem.WriteAsync(context, exceeded);
         return null;
     }
 

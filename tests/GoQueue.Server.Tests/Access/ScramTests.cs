@@ -9,6 +9,8 @@ namespace GoQueue.Server.Tests.Access;
 /// <summary>The cluster's side of SCRAM against a client written here from RFC 5802.</summary>
 public sealed class ScramTests
 {
+    private const string Nonce = "fyko+d2lbbFgONRv9qkxdawL";
+
     private static readonly ApiKey First = ApiKey.Draw();
     private static readonly ApiKey Second = ApiKey.Draw();
     private static readonly ApiKey Old = ApiKey.Draw();
@@ -77,9 +79,14 @@ public sealed class ScramTests
     /// <param name="isOldLibrdkafka">With the client's part of the nonce twice, as librdkafka sends it before 2.6.1.</param>
     private static (string Final, string Expected) Prove(HashAlgorithmName hash, ScramLogin login, string user, string password, bool isOldLibrdkafka = false)
     {
-        const string Nonce = "fyko+d2lbbFgONRv9qkxdawL";
         string first = $"n={user.Replace("=", "=3D", StringComparison.Ordinal).Replace(",", "=2C", StringComparison.Ordinal)},r={Nonce}";
-        string server = login.Begin("n,," + first).Value;
+        return Prove(hash, first, login.Begin("n,," + first).Value, password, isOldLibrdkafka);
+    }
+
+    /// <summary>The same from the first messages of the client, without its header, and of the server.</summary>
+    internal static (string Final, string Expected) Prove(
+        HashAlgorithmName hash, string first, string server, string password, bool isOldLibrdkafka)
+    {
         string[] fields = server.Split(',');
         int length = hash == HashAlgorithmName.SHA256 ? 32 : 64;
         byte[] salted = Rfc2898DeriveBytes.Pbkdf2(password, Convert.FromBase64String(fields[1][2..]), int.Parse(fields[2][2..]), hash, length);

@@ -17,7 +17,8 @@ internal sealed class SecureNode : IAsyncDisposable
     {
         this.folder = folder;
         Node = node;
-        AdminKey = File.ReadAllText(Path.Combine(folder.Path, "admin.key")).Trim();
+        string keyFile = Path.Combine(folder.Path, "admin.key");
+        AdminKey = File.Exists(keyFile) ? File.ReadAllText(keyFile).Trim() : "none"; // a test can disable authentication
     }
 
     public TestNode Node { get; }
@@ -33,7 +34,9 @@ internal sealed class SecureNode : IAsyncDisposable
     public static async Task<SecureNode> StartAsync(Func<RunningBroker, RunningBroker>? wrap, params string[] settings)
     {
         TempFolder folder = new();
-        return new SecureNode(folder, await TestNode.StartAsync(["auth.enabled=true", .. settings], wrap, folder.Path));
+        IEnumerable<string> lastFirst = settings.Prepend("auth.enabled=true").Reverse(); // the last value of an option wins
+        string[] distinct = [.. lastFirst.DistinctBy(static setting => setting.Split('=')[0])];
+        return new SecureNode(folder, await TestNode.StartAsync(distinct, wrap, folder.Path));
     }
 
     /// <summary>What is written of the audit log by now.</summary>

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
 using GoQueue.Kafka.Protocol;
@@ -9,15 +10,20 @@ using GoQueue.Kafka.Protocol;
 namespace GoQueue.Server.Tests.Kafka;
 
 /// <summary>Kafka's protocol by hand, in versions without tagged fields, to send what no client sends.</summary>
-internal sealed class KafkaWire(TcpClient connection) : IDisposable
+internal sealed class KafkaWire(TcpClient connection, Stream stream) : IDisposable
 {
-    private readonly NetworkStream stream = connection.GetStream();
-
-    public static async Task<KafkaWire> ConnectAsync(IPEndPoint at)
+    public static async Task<KafkaWire> ConnectAsync(IPEndPoint at, SslClientAuthenticationOptions? tls = null)
     {
         TcpClient connection = new();
         await connection.ConnectAsync(at);
-        return new KafkaWire(connection);
+        if (tls is null)
+        {
+            return new KafkaWire(connection, connection.GetStream());
+        }
+
+        SslStream encrypted = new(connection.GetStream());
+        await encrypted.AuthenticateAsClientAsync(tls);
+        return new KafkaWire(connection, encrypted);
     }
 
     /// <summary>Sends a request and answers with what follows the correlation; null when the node hangs up.</summary>
@@ -38,7 +44,12 @@ internal sealed class KafkaWire(TcpClient connection) : IDisposable
     /// <summary>The same with messages of the schema, in a version that has tagged fields.</summary>
     public async Task<TResponse> AskAsync<TRequest, TResponse>(ApiKey key, short version, TRequest message)
         where TRequest : IMessage<TRequest>
-        where TResponse : IMessage<TResponse>
+        where TResponse : IMessage<TResponse> =>
+        Read<TResponse>((await TryAskAsync(key, version, message))!, version, hasPlainHeader: key == ApiKey.ApiVersions);
+
+    /// <summary>Returns the response for <see cref="Read"/>, or null if the node closes the connection.</summary>
+    public async Task<byte[]?> TryAskAsync<TRequest>(ApiKey key, short version, TRequest message)
+        where TRequest : IMessage<TRequest>
     {
         Pipe pipe = new(new PipeOptions(pauseWriterThreshold: 0));
         using Answer body = new(7, version, isFlexible: true, hasPlainHeader: true);
@@ -46,15 +57,14 @@ internal sealed class KafkaWire(TcpClient connection) : IDisposable
         await using ITimer patience = TimeProvider.System.CreateTimer(static _ => { }, null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         await body.SendAsync(pipe.Writer, patience, Timeout.InfiniteTimeSpan, CancellationToken.None);
         ReadOnlySequence<byte> written = (await pipe.Reader.ReadAsync()).Buffer.Slice(8); // behind length and correlation
-        byte[]? answer = await AskAsync((short)key, version, to =>
+        return await AskAsync((short)key, version, to =>
         {
             to.Write("\0"u8); // no tagged fields in the header
             to.Write(written.ToArray());
         });
-        return Read<TResponse>(answer!, version, hasPlainHeader: key == ApiKey.ApiVersions);
     }
 
-    private static T Read<T>(byte[] answer, short version, bool hasPlainHeader)
+    public static T Read<T>(byte[] answer, short version, bool hasPlainHeader = false)
         where T : IMessage<T>
     {
         BodyReader from = new(new ReadOnlySequence<byte>(answer), version, isFlexible: true);

@@ -14,7 +14,7 @@ using Microsoft.Extensions.ObjectPool;
 namespace GoQueue.Server.Grpc.Publishing;
 
 /// <summary><c>Publish</c> and <c>PublishStream</c>. What was read and what is answered are one object, which goes back to its pool once the answer is written.</summary>
-internal sealed class PublishMethods(ITopicRequests topics, AccessGate gate, CallerAuthentication authentication, IPartitionRoutes partitions, IMetadataView metadata, GrpcLimits limits, CallWatchdog watchdog, QuotaGate quotas, CountRefusal count, TimeProvider time)
+internal sealed class PublishMethods(ITopicRequests topics, AccessGate gate, IPartitionRoutes partitions, IMetadataView metadata, GrpcLimits limits, CallWatchdog watchdog, QuotaGate quotas, CountRefusal count, TimeProvider time)
 {
     private const int PooledPublishes = 64;
     private const int PooledBatches = 1024;
@@ -46,7 +46,7 @@ internal sealed class PublishMethods(ITopicRequests topics, AccessGate gate, Cal
     {
         try
         {
-            if (publish.Prepare(topics, gate.IsOn ? new StreamAccess(gate, authentication, call.GetHttpContext(), AccessActions.Publish) : null, limits, Interlocked.Increment(ref spread), UnixMillis.From(time)) is { } refusal)
+            if (publish.Prepare(topics, gate.IsOn ? new StreamAccess(gate, call.GetHttpContext(), AccessActions.Publish) : null, limits, Interlocked.Increment(ref spread), UnixMillis.From(time)) is { } refusal)
             {
                 throw Refusal.Of(refusal);
             }
@@ -95,6 +95,6 @@ internal sealed class PublishMethods(ITopicRequests topics, AccessGate gate, Cal
     }
 
     private Task PublishStreamAsync(IAsyncStreamReader<PendingBatch> requests, IServerStreamWriter<PendingBatch> answers, ServerCallContext call) =>
-        new PublishStreamCall(new AnswerStream<PendingBatch>(answers, call, new WriteTimeout(call.GetHttpContext(), limits, watchdog)), topics, new StreamAccess(gate, authentication, call.GetHttpContext(), AccessActions.Publish), partitions, quotas, call.GetHttpContext(), limits)
+        new PublishStreamCall(new AnswerStream<PendingBatch>(answers, call, new WriteTimeout(call.GetHttpContext(), limits, watchdog)), topics, new StreamAccess(gate, call.GetHttpContext(), AccessActions.Publish), partitions, quotas, call.GetHttpContext(), limits)
             .RunAsync(requests, call.CancellationToken);
 }

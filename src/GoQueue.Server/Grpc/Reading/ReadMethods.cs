@@ -14,7 +14,7 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Grpc.Reading;
 
 /// <summary><c>Fetch</c> and <c>Subscribe</c>: requests are generated messages, answers are written by hand.</summary>
-internal sealed class ReadMethods(ITopicRequests topics, AccessGate gate, CallerAuthentication authentication, IPartitionRoutes partitions, GrpcLimits limits, SubscriptionPlaces places, QuotaGate quotas, CallWatchdog watchdog, TimeProvider time)
+internal sealed class ReadMethods(ITopicRequests topics, AccessGate gate, IPartitionRoutes partitions, GrpcLimits limits, SubscriptionPlaces places, QuotaGate quotas, CallWatchdog watchdog, TimeProvider time)
 {
     public ServerServiceDefinition Definition => ServerServiceDefinition.CreateBuilder()
         .AddMethod(
@@ -43,6 +43,7 @@ internal sealed class ReadMethods(ITopicRequests topics, AccessGate gate, Caller
         {
             await fetch.RunAsync(call.CancellationToken);
             await quotas.HaveReadAsync(call.GetHttpContext(), fetch.Length);
+            OrRefuse(gate.RefuseAfterWait(call.GetHttpContext(), AccessActions.Consume, ResourceKind.Topic, request.Topic));
             return fetch;
         }
         catch
@@ -55,7 +56,7 @@ internal sealed class ReadMethods(ITopicRequests topics, AccessGate gate, Caller
     private async Task SubscribeAsync(V1.SubscribeRequest request, IServerStreamWriter<ISubscriptionAnswer> answers, ServerCallContext call)
     {
         using IDisposable place = places.Enter(call.GetHttpContext());
-        StreamAccess access = new(gate, authentication, call.GetHttpContext(), AccessActions.Consume);
+        StreamAccess access = new(gate, call.GetHttpContext(), AccessActions.Consume);
         AccessPolicy? decided = null;
         request.Topic = access.Enter(request.Topic);
         OrRefuse(access.Refuse(request.Topic, ref decided));
@@ -63,10 +64,11 @@ internal sealed class ReadMethods(ITopicRequests topics, AccessGate gate, Caller
         AnswerStream<ISubscriptionAnswer> stream = new(answers, call, new WriteTimeout(call.GetHttpContext(), limits, watchdog));
         await new SubscribeCall(request, target, stream, MaySendAsync, partitions, limits, time).RunAsync(call.CancellationToken);
 
-        ValueTask<TimeSpan> MaySendAsync(long bytes)
+        async ValueTask<TimeSpan> MaySendAsync(long bytes)
         {
+            TimeSpan throttled = await quotas.PaceAsync(call.GetHttpContext(), QuotaResource.ReadRate, bytes, call.CancellationToken);
             OrRefuse(access.Refuse(request.Topic, ref decided));
-            return quotas.PaceAsync(call.GetHttpContext(), QuotaResource.ReadRate, bytes, call.CancellationToken);
+            return throttled;
         }
     }
 

@@ -143,6 +143,20 @@ internal sealed class GoQueueService(ITopicRequests topics, IPartitionRoutes par
         }
 
         V1.GetMetadataResponse answer = (await metadata.AnswerAsync(request, context.CancellationToken)).OrRefuse();
+        if (access.RefuseAfterWait(context.GetHttpContext()) is { } ended)
+        {
+            throw Refusal.Of(ended);
+        }
+
+        for (int i = answer.Topics.Count - 1; access.IsOn && i >= 0; i--)
+        {
+            if (!access.Shows(context.GetHttpContext(), ResourceKind.Topic, answer.Topics[i].Name)) // an ACL changed during the wait
+            {
+                answer.UnknownTopics.Add(Hidden + answer.Topics[i].Name);
+                answer.Topics.RemoveAt(i);
+            }
+        }
+
         for (int i = 0; access.IsOn && i < answer.UnknownTopics.Count; i++)
         {
             if (answer.UnknownTopics[i].StartsWith(Hidden, StringComparison.Ordinal))

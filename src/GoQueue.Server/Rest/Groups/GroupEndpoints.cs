@@ -49,7 +49,8 @@ internal sealed class GroupEndpoints(RestContext rest, BrokerPorts broker, Group
         {
             IReadOnlyList<TopicPartition>? owned = body.Owned is null ? null : mapping.Existing(body.Owned.Select(static one => (one.Topic, one.Partition)));
             HeartbeatRequest request = new(RestContext.GroupOf(context), body.Member, body.Epoch, owned) { MaxWait = TimeSpan.FromMilliseconds(body.WaitMs ?? 0) };
-            await JsonReply.AnswerAsync(context, await broker.Groups.HeartbeatAsync(request, context.RequestAborted), mapping.ToWire);
+            Result<HeartbeatResult> assignment = await broker.Groups.HeartbeatAsync(request, context.RequestAborted);
+            await JsonReply.AnswerAsync(context, rest.Access.RefuseAfterWait(context) is { } denied ? denied : assignment, mapping.ToWire);
         }
     }
 

@@ -97,6 +97,12 @@ internal sealed class MessagesEndpoint(RestContext rest, LongPolls polls)
             Offset at = messages.Next;
             TimeSpan left = patience - rest.Time.GetElapsedTime(started);
             using FetchResult read = await FetchAsync(new FetchRequest(partition, at, query.MaxBytes, left > TimeSpan.Zero ? left : TimeSpan.Zero) { LastEpoch = last, MayReadUncommitted = query.MayReadUncommitted }, gone.Token);
+            if (rest.Access.RefuseAfterWait(context) is { } denied)
+            {
+                await Problem.WriteAsync(context, denied);
+                return;
+            }
+
             if (!read.IsOk)
             {
                 await RefuseAsync(context, read);
