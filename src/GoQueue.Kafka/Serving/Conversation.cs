@@ -131,7 +131,7 @@ internal sealed class Conversation(KafkaListener listener, IDuplexPipe connectio
 
     private string? WhyNot(in Frame frame) =>
         client.MustLogIn && frame.Api!.Key is not (ApiKey.ApiVersions or ApiKey.SaslHandshake or ApiKey.SaslAuthenticate)
-            ? $"it asks for {frame.Api.Key} without a login; this cluster takes an API key as the password of SASL PLAIN or SCRAM (security.protocol, sasl.mechanism)"
+            ? $"{frame.Api.Key} request before authentication; use an API key as the SASL PLAIN or SCRAM password (security.protocol, sasl.mechanism)"
             : null;
 
     /// <summary>The client asks again in a version that it finds there (KIP-511).</summary>

@@ -120,7 +120,7 @@ internal sealed class SaslSession(IKafkaClient client)
             credential.Split(FieldEnd), static field => field.StartsWith(TokenField, StringComparison.OrdinalIgnoreCase));
         Error? refusal = mechanism != OAuthBearer && parts.Length == 3 ? await client.LogInAsync(parts[1], parts[2], gone)
             : mechanism != Plain && token is not null ? await client.LogInAsync(token[TokenField.Length..], gone)
-            : new Error(ErrorCode.Unauthenticated, "a PLAIN login has a user and a password, with a zero byte before each; one by OAUTHBEARER has a token");
+            : new Error(ErrorCode.Unauthenticated, "malformed SASL message: PLAIN needs a user and a password, OAUTHBEARER a bearer token");
         return refusal is { } failed ? failed : string.Empty;
     }
 }

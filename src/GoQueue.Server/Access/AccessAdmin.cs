@@ -20,12 +20,12 @@ internal sealed class AccessAdmin(BrokerPorts broker, ActPlans plans, AccessGate
     {
         if (request.HasLifetimeMs && request.LifetimeMs is < 1000 or > LongestMillis)
         {
-            return new Error(ErrorCode.InvalidArgument, $"a key lives for 1 s to 100 years, not for {request.LifetimeMs} ms");
+            return new Error(ErrorCode.InvalidArgument, $"the key lifetime must be 1 s to 100 years, but is {request.LifetimeMs} ms");
         }
 
         if (request is { HasCertificate: true, Certificate: "" })
         {
-            return new Error(ErrorCode.InvalidArgument, "a certificate is named by its common name, and that is empty here");
+            return new Error(ErrorCode.InvalidArgument, "the certificate's common name must not be empty");
         }
 
         UnixMillis now = UnixMillis.From(time);
@@ -43,17 +43,17 @@ internal sealed class AccessAdmin(BrokerPorts broker, ActPlans plans, AccessGate
         long overlap = request.HasOverlapMs ? request.OverlapMs : DefaultOverlapMillis;
         if (overlap is < 0 or > LongestMillis)
         {
-            return new Error(ErrorCode.InvalidArgument, $"an overlap of {overlap} ms: use 0 to 100 years");
+            return new Error(ErrorCode.InvalidArgument, $"the overlap must be 0 to 100 years, but is {overlap} ms");
         }
 
         if (!broker.Image.Access.TryGetKey(request.Id, out AccessKey? old))
         {
-            return new Error(ErrorCode.InvalidArgument, $"there is no key {request.Id}; `goqueue key list` shows them");
+            return new Error(ErrorCode.InvalidArgument, $"key {request.Id} does not exist; list the keys with `goqueue key list`");
         }
 
         if (old.Certificate.Length > 0)
         {
-            return new Error(ErrorCode.InvalidArgument, $"key {old.Id} has no secret: renew the certificate of {old.Certificate}, and nothing has to change here");
+            return new Error(ErrorCode.InvalidArgument, $"key {old.Id} has no secret to rotate; renew the certificate of {old.Certificate} instead");
         }
 
         // The new one lives as long as the old one was to.
@@ -106,7 +106,7 @@ internal sealed class AccessAdmin(BrokerPorts broker, ActPlans plans, AccessGate
 
         if (action == AccessActions.All || kind == ResourceKind.Any)
         {
-            return new Error(ErrorCode.InvalidArgument, "a test is about one action and one resource");
+            return new Error(ErrorCode.InvalidArgument, "an ACL test needs exactly one action and one resource type");
         }
 
         AccessDecision decision = gate.Policy.Decide(request.User, request.Roles, request.HasTenant ? request.Tenant : TenantName.Default, action, kind, request.Name);
@@ -122,7 +122,7 @@ internal sealed class AccessAdmin(BrokerPorts broker, ActPlans plans, AccessGate
     /// <summary>Without the time of day and the new id, which every look would have others of.</summary>
     private static Result<IReadOnlyList<PlannedChange>> LookAtRotation(AccessKey old, long overlap) => (PlannedChange[])
     [
-        new PlannedChange($"key {old.Id} of {old.User}", old.Expires.IsNone ? "counts" : $"counts until {DateTimeOffset.FromUnixTimeMilliseconds(old.Expires.Value):u}", overlap == 0 ? "refused at once" : $"refused after {TimeSpan.FromMilliseconds(overlap)}"),
+        new PlannedChange($"key {old.Id} of {old.User}", old.Expires.IsNone ? "valid" : $"valid until {DateTimeOffset.FromUnixTimeMilliseconds(old.Expires.Value):u}", overlap == 0 ? "expires immediately" : $"expires after {TimeSpan.FromMilliseconds(overlap)}"),
         new PlannedChange($"new key of {old.User}", null, old.Roles.Count == 0 ? "no role" : string.Join(", ", old.Roles)),
     ];
 
@@ -132,5 +132,5 @@ internal sealed class AccessAdmin(BrokerPorts broker, ActPlans plans, AccessGate
     private async ValueTask<Result<AccessRegistry>> ChangeAsync(bool mayLeaveNoAdmin, CancellationToken cancellationToken, params AccessChange[] changes) =>
         broker.IfOpen?.Cluster is { } cluster
             ? await cluster.AlterAccessAsync(new AlterAccessCommand(changes, mayLeaveNoAdmin), cancellationToken)
-            : new Error(ErrorCode.MetadataUnavailable, "this node does not take part in a cluster yet; call again soon");
+            : new Error(ErrorCode.MetadataUnavailable, "this node has not joined a cluster yet; retry later");
 }

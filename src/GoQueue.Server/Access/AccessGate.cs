@@ -107,7 +107,7 @@ internal sealed class AccessGate(
         if (!image.Transactions.TryGet(producer, out TransactionImage? known))
         {
             // Ids are given out once: one from before that belongs to no transaction never will, and the partition refuses it.
-            return producer.Value < image.NextProducerId.Value ? null : new Error(ErrorCode.MetadataUnavailable, $"this node has not heard of the transaction of producer {producer} yet; send it again");
+            return producer.Value < image.NextProducerId.Value ? null : new Error(ErrorCode.MetadataUnavailable, $"the transaction of producer {producer} is not yet known to this node; retry the request");
         }
 
         Caller caller = http.Caller();
@@ -131,7 +131,7 @@ internal sealed class AccessGate(
 
         metrics.Denied("admin");
         audit.Counted(caller, "administrate", http.Request.Path.Value ?? string.Empty, "denied");
-        return new Error(ErrorCode.PermissionDenied, $"{caller} has not the role {AccessRoles.Admin}, which this needs");
+        return new Error(ErrorCode.PermissionDenied, $"{caller} does not have the {AccessRoles.Admin} role, which this operation requires");
     }
 
     /// <summary>How the cluster calls what the caller names so.</summary>

@@ -16,13 +16,13 @@ internal static partial class AccessLog
         }
     }
 
-    [LoggerMessage(1700, LogLevel.Information, "An admin's key was made in {Path}; use it to make others (goqueue key create --key-file {Path})")]
+    [LoggerMessage(1700, LogLevel.Information, "Created an admin API key in {Path}; use it to create other keys (goqueue key create --key-file {Path})")]
     public static partial void AdminKeyMade(ILogger log, string path);
 
-    [LoggerMessage(1701, LogLevel.Warning, "Other users of this machine can read the admin's key in {Path}; take that right away (chmod 600)")]
+    [LoggerMessage(1701, LogLevel.Warning, "The admin API key in {Path} is accessible to other users; restrict it with chmod 600")]
     public static partial void AdminKeyOpen(ILogger log, string path);
 
-    [LoggerMessage(1702, LogLevel.Error, "The audit log {Path} cannot be written; acts are missing there until it can")]
+    [LoggerMessage(1702, LogLevel.Error, "Cannot write the audit log {Path}; audit events are lost until it is writable again")]
     public static partial void AuditNotWritten(ILogger log, string path, Exception failure);
 
     [LoggerMessage(1703, LogLevel.Information, "Loaded {Count} token signing keys from {Location}")]

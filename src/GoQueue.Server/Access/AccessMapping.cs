@@ -52,7 +52,7 @@ internal static class AccessMapping
     {
         if (wire.HasUser && wire.HasRole)
         {
-            return new Error(ErrorCode.InvalidArgument, "a rule is about a user or about a role, not both");
+            return new Error(ErrorCode.InvalidArgument, "an ACL applies to either a user or a role, not both");
         }
 
         AccessSubject subject = wire.HasUser ? AccessSubject.User(wire.User) : wire.HasRole ? AccessSubject.Role(wire.Role) : AccessSubject.Everyone;
@@ -84,7 +84,7 @@ internal static class AccessMapping
         {
             if (!TryParse(name, out AccessActions one) || one == AccessActions.None)
             {
-                return new Error(ErrorCode.InvalidArgument, $"'{name}' is no action; use describe, publish, consume, create, alter, delete or all");
+                return new Error(ErrorCode.InvalidArgument, $"'{name}' is not a valid action; use describe, publish, consume, create, alter, delete or all");
             }
 
             all |= one;
@@ -96,7 +96,7 @@ internal static class AccessMapping
     /// <summary>Codes: InvalidArgument.</summary>
     public static Result<ResourceKind> KindOf(string name) => TryParse(name, out ResourceKind kind)
         ? kind
-        : new Error(ErrorCode.InvalidArgument, $"'{name}' is no resource; use topic, group, transaction, schema, cluster or any");
+        : new Error(ErrorCode.InvalidArgument, $"'{name}' is not a valid resource type; use topic, group, transaction, schema, cluster or any");
 
     /// <summary>Only the names, in any letter case; not the numbers that <see cref="Enum.TryParse{T}(string, out T)"/> takes too.</summary>
     private static bool TryParse<T>(string name, out T value)

@@ -11,8 +11,8 @@ internal sealed class AccessMetrics
     public AccessMetrics(IMeterFactory meters)
     {
         Meter meter = meters.Create("GoQueue.Access");
-        failures = meter.CreateCounter<long>("goqueue.auth.failures", null, "Requests without a credential that is taken.");
-        denied = meter.CreateCounter<long>("goqueue.auth.denied", null, "Requests that no rule allows, by kind of resource.");
+        failures = meter.CreateCounter<long>("goqueue.auth.failures", null, "Requests rejected because of a missing or invalid credential.");
+        denied = meter.CreateCounter<long>("goqueue.auth.denied", null, "Requests denied by authorization, by resource type.");
     }
 
     public void Failed() => failures.Add(1);

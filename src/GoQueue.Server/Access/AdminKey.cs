@@ -44,7 +44,10 @@ internal sealed class AdminKey
             string text = File.ReadAllText(path).Trim(); // with or without a byte order mark
             if (!ApiKey.TryParse(text, out ApiKey? key))
             {
-                throw new StartRefusedException(ExitCodes.BadConfiguration, $"{path} (auth.admin-key-file) holds no API key, which is one line that begins with {ApiKey.Prefix}. Remove the file, and the next start makes a key.");
+                throw new StartRefusedException(
+                    ExitCodes.BadConfiguration,
+                    $"{path} (auth.admin-key-file) does not contain an API key (one line that starts with {ApiKey.Prefix}). "
+                    + "Delete the file to have a new key created at the next start.");
             }
 
             bool isReadByOthers = !OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & (UnixFileMode.OtherRead | UnixFileMode.OtherWrite)) != 0;

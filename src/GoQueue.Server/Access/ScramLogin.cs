@@ -22,7 +22,7 @@ internal sealed class ScramLogin(HashAlgorithmName hash)
         string[] fields = message[bare..].Split(',');
         if (bare == 0 || message[0] is not ('n' or 'y') || fields.Length < 2 || FieldOf(fields[0], 'n') is not { Length: > 0 } name || FieldOf(fields[1], 'r') is not { Length: > 0 } drawn)
         {
-            return Refused("the first message of a SCRAM login names a user and has a nonce, without channel binding");
+            return Refused("the first SCRAM message must contain a user name and a nonce, and must not require channel binding");
         }
 
         user = name.Replace("=2C", ",", StringComparison.Ordinal).Replace("=3D", "=", StringComparison.Ordinal);
@@ -45,7 +45,7 @@ internal sealed class ScramLogin(HashAlgorithmName hash)
         // librdkafka before 2.6.1 puts its own part of the nonce there twice. What it proves has it as it came.
         if (fields.Length < 2 || FieldOf(fields[0], 'c') != channel || FieldOf(fields[1], 'r')?.EndsWith(nonce, StringComparison.Ordinal) != true || !Convert.TryFromBase64String(message[(proofAt + 3)..], proof, out int length))
         {
-            return Refused("the second message of a SCRAM login does not belong to the first");
+            return Refused("the final SCRAM message is malformed or does not match the first message");
         }
 
         byte[] all = Encoding.UTF8.GetBytes($"{said},{message[..proofAt]}");
@@ -58,7 +58,10 @@ internal sealed class ScramLogin(HashAlgorithmName hash)
             }
         }
 
-        return Refused($"no API key of the user '{user}' fits. The user is the key's, as `goqueue key list` shows it, and the password is the whole key; one that was made before SCRAM was taken has to be rotated (`goqueue key rotate`), or used with PLAIN");
+        return Refused(
+            $"the password matches no valid API key of user '{user}'. Use the user that `goqueue key list` shows for the key, "
+            + "and the whole key as the password. A key created before SCRAM was supported must be rotated (`goqueue key rotate`) "
+            + "or used with PLAIN");
     }
 
     private bool Fits(AccessKey key, byte[] all, ReadOnlySpan<byte> proof)

@@ -2,19 +2,19 @@ using Microsoft.IdentityModel.Tokens;
 
 namespace GoQueue.Server.Access;
 
-/// <summary>Why a token was not taken, in words that help its owner and say nothing of others.</summary>
+/// <summary>Explains to the client why its token was rejected.</summary>
 internal static class TokenFailure
 {
     public static string Describe(Exception? failure, TokenOptions options) => failure switch
     {
-        SecurityTokenExpiredException expired => $"the token expired at {expired.Expires:u}; get a new one",
-        SecurityTokenNotYetValidException early => $"the token counts from {early.NotBefore:u} on; check the clocks",
-        SecurityTokenInvalidIssuerException => $"the token is of another issuer than {options.Issuer}",
-        SecurityTokenInvalidAudienceException => $"the token is not meant for {options.Audience}",
-        SecurityTokenInvalidAlgorithmException => "the token is signed by an algorithm that is not taken: use RS256, PS256, ES256 or their longer forms",
+        SecurityTokenExpiredException expired => $"the token expired at {expired.Expires:u}; request a new token",
+        SecurityTokenNotYetValidException early => $"the token is not valid before {early.NotBefore:u}; check the clocks",
+        SecurityTokenInvalidIssuerException => $"the token was not issued by {options.Issuer}",
+        SecurityTokenInvalidAudienceException => $"the token's audience does not include {options.Audience}",
+        SecurityTokenInvalidAlgorithmException => "the signing algorithm is not supported; use RS256, PS256, ES256 or their 384 and 512 variants",
         SecurityTokenSignatureKeyNotFoundException => "the token is signed with a key that the issuer does not publish",
-        SecurityTokenInvalidSignatureException => "the signature of the token does not fit it",
-        SecurityTokenNoExpirationException => "the token never expires, and such ones are not taken",
-        _ => "the Authorization header has neither an API key nor a token that can be read",
+        SecurityTokenInvalidSignatureException => "the token signature is invalid",
+        SecurityTokenNoExpirationException => "the token has no expiration time (exp), which is required",
+        _ => "the Authorization header contains neither an API key nor a well-formed token",
     };
 }

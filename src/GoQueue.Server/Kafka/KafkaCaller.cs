@@ -113,7 +113,9 @@ internal sealed class KafkaCaller : IKafkaClient
 
         string pair = $"{user.Replace(":", string.Empty, StringComparison.Ordinal)}:{password}";
         Error? refusal = await EstablishAsync($"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes(pair))}", cancellationToken);
-        return refusal is null || ApiKey.TryParse(password, out _) ? refusal : new Error(ErrorCode.Unauthenticated, $"the password is no API key; one is {ApiKey.Prefix} and 56 characters more");
+        return refusal is null || ApiKey.TryParse(password, out _)
+            ? refusal
+            : new Error(ErrorCode.Unauthenticated, $"the password is not an API key: expected {ApiKey.Prefix} followed by 56 characters");
     }
 
     public async ValueTask<Error?> LogInAsync(string token, CancellationToken cancellationToken) => gate.IsOn ? await EstablishAsync($"Bearer {token}", cancellationToken) : null;
@@ -122,7 +124,9 @@ internal sealed class KafkaCaller : IKafkaClient
     {
         if (!gate.IsOn)
         {
-            return new Error(ErrorCode.Unauthenticated, "this cluster asks nobody who they are (auth.enabled), and has nothing to prove itself by: use security.protocol=PLAINTEXT or SSL");
+            return new Error(
+                ErrorCode.Unauthenticated,
+                "SCRAM is unavailable because authentication is disabled (auth.enabled); use security.protocol=PLAINTEXT or SSL");
         }
 
         AccessKey? key = null;

@@ -26,8 +26,8 @@ internal sealed class KafkaDoor(
         ListenerMark mark = connection.Features.GetRequiredFeature<ListenerMark>();
         string remote = connection.RemoteEndPoint?.ToString() ?? "a client";
         string? flaw = !mark.IsEncrypted ? null
-            : connection.Features.Get<ITlsHandshakeFeature>() is null ? "it came without TLS, and this port speaks nothing else (security.protocol=SSL or SASL_SSL)"
-            : mark.AsksForCertificates ? (connection.Features.Get<ClientCertificateCheck>() ?? new ClientCertificateCheck("no certificate was checked")).Flaw
+            : connection.Features.Get<ITlsHandshakeFeature>() is null ? "this port requires TLS; set security.protocol to SSL or SASL_SSL"
+            : mark.AsksForCertificates ? (connection.Features.Get<ClientCertificateCheck>() ?? new ClientCertificateCheck("no client certificate was verified")).Flaw
             : null;
         if (flaw is not null)
         {

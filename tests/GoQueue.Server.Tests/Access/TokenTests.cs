@@ -37,9 +37,9 @@ public sealed class TokenTests : IDisposable
         Assert.Equal(HttpStatusCode.OK, (await node.SendAsync(Token(right, from: -3600, to: -20), "GET", "/v1/topics")).Status); // clocks differ a little
 
         await RefusedAsync("expired", Token(right, from: -3600, to: -60));
-        await RefusedAsync("counts from", Token(right, from: 60, to: 3600));
-        await RefusedAsync("another issuer", Token(right, issuer: "https://other.example"));
-        await RefusedAsync("not meant for goqueue", Token(right, audience: "payroll"));
+        await RefusedAsync("not valid before", Token(right, from: 60, to: 3600));
+        await RefusedAsync("not issued by", Token(right, issuer: "https://other.example"));
+        await RefusedAsync("audience does not include goqueue", Token(right, audience: "payroll"));
         await RefusedAsync("does not publish", Token(new SigningCredentials(new RsaSecurityKey(other) { KeyId = "k2" }, SecurityAlgorithms.RsaSha256)));
         await RefusedAsync("token", Token(new SigningCredentials(new SymmetricSecurityKey(rsa.ExportRSAPublicKey()) { KeyId = "k1" }, SecurityAlgorithms.HmacSha256)));
         await RefusedAsync("token", Token(null));
