@@ -69,17 +69,24 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, ReadAhe
         return reads;
     }
 
-    /// <summary>An ACL can change while the fetch waits.</summary>
-    private static void AuthorizeAgain(FetchRequest request, ClientNames names, ReadOnlySpan<PartitionRead> reads)
+    /// <summary>The session can end, or an ACL can change, while the fetch waits.</summary>
+    private void AuthorizeAgain(FetchRequest request, ClientNames names, ReadOnlySpan<PartitionRead> reads)
     {
+        bool hasSessionEnded = client.HasSessionEnded;
         foreach (FetchRequest.Topic asked in request.Topics)
         {
             KafkaError? error = null;
             foreach (PartitionRead read in reads[..asked.Partitions.Length])
             {
-                if (read.Length > 0 && (error ??= names.Find(asked.Name, asked.Id, AccessActions.Consume, out _)) != KafkaError.None)
+                if (read.Length == 0)
                 {
-                    read.Fail(error.Value);
+                    continue;
+                }
+
+                error ??= names.Find(asked.Name, asked.Id, AccessActions.Consume, out _);
+                if (hasSessionEnded || error != KafkaError.None)
+                {
+                    read.Discard(error.Value);
                 }
             }
 

@@ -70,11 +70,15 @@ internal sealed class PartitionRead(FetchRequest.Partition asked, KafkaError err
         }
     }
 
-    /// <summary>Discards what was read and reports this error instead.</summary>
-    public void Fail(KafkaError reason)
+    /// <summary>Discards the records that were read. Without an error, the client fetches the same offset again.</summary>
+    public void Discard(KafkaError reason)
     {
         Dispose();
-        (Error, Length, HighWatermark, LogStart) = (reason, 0, Offset.None, Offset.None);
+        (Error, Length) = (reason, 0);
+        if (reason != KafkaError.None)
+        {
+            (HighWatermark, LogStart) = (Offset.None, Offset.None);
+        }
     }
 
     /// <summary>With whole batches; the caller owns their references from now on.</summary>

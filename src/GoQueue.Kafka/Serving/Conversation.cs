@@ -2,7 +2,6 @@ using System.IO.Pipelines;
 using System.Threading.Channels;
 using GoQueue.Broker.Requests.Transactions;
 using GoQueue.Core;
-using GoQueue.Kafka.Groups;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Records;
 using GoQueue.Kafka.Shares;
@@ -87,13 +86,6 @@ internal sealed class Conversation(KafkaListener listener, IDuplexPipe connectio
                 await next.Done.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // SendAsync handles a failure
             }
 
-            if (CanWait(frame.Request) && client.RefuseSession() is { } expired)
-            {
-                next.Answer.Dispose();
-                Refuse(expired.Detail);
-                return;
-            }
-
             throttled = next.Answer.Throttled; // SendAsync owns the response from here on
             requests.IsTokenNext = logins.IsTokenNext;
             await answers.Writer.WriteAsync(next, CancellationToken.None); // SendAsync always drains the channel
@@ -118,10 +110,6 @@ internal sealed class Conversation(KafkaListener listener, IDuplexPipe connectio
             Refuse(broken);
         }
     }
-
-    /// <summary>Requests that wait for records or for other members, so that the session can end before their response is ready.</summary>
-    private static bool CanWait(KafkaRequest? request) =>
-        request is FetchRequest or ShareFetchRequest or JoinGroupRequest or SyncGroupRequest;
 
     private void Refuse(string why)
     {

@@ -34,6 +34,12 @@ public interface IKafkaClient
     /// <summary>Null while the credential of the connection is valid; otherwise the connection must close. Code: Unauthenticated.</summary>
     Error? RefuseSession();
 
+    /// <summary>
+    /// A fetch returns no records if the session ended while it waited. The connection stays open until the next request, because that
+    /// request can be a re-authentication.
+    /// </summary>
+    bool HasSessionEnded { get; }
+
     /// <summary>Takes an API key as the password; the user's name says nothing. Codes: Unauthenticated.</summary>
     ValueTask<Error?> LogInAsync(string user, string password, CancellationToken cancellationToken);
 

@@ -138,18 +138,20 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
         }
     }
 
-    /// <summary>An ACL can change while the fetch waits. Messages that the client may no longer read are released.</summary>
+    /// <summary>Releases the leased messages if the session has ended, or an ACL has changed, while the fetch waited.</summary>
     private async ValueTask<KafkaError> AuthorizeAgainAsync(string group, PollResult polled, ClientNames names)
     {
         KafkaError groupError = names.Group(group, AccessActions.Consume, out _);
-        foreach (TopicPartition partition in polled.Partitions.Select(static found => found.Partition))
+        bool hasSessionEnded = client.HasSessionEnded;
+        foreach (PolledPartition found in polled.Partitions)
         {
+            TopicPartition partition = found.Partition;
             KafkaError error = groupError != KafkaError.None ? groupError : names.Find(partition.Topic.Value, AccessActions.Consume, out _);
-            if (error != KafkaError.None)
+            if (hasSessionEnded || error != KafkaError.None)
             {
                 Outcome outcome = Of(partition);
                 (outcome.Found, outcome.Error) = (null, error);
-                await session.ReleaseAsync(partition);
+                await session.ReleaseAsync(found);
             }
         }
 

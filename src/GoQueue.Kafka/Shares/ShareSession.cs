@@ -107,13 +107,15 @@ internal sealed class ShareSession(IGroupRequests groups)
         return failed;
     }
 
-    /// <summary>Removes a partition from the session and releases its messages without counting a failed delivery.</summary>
-    public async ValueTask ReleaseAsync(TopicPartition partition)
+    /// <summary>Undoes <see cref="Hold"/>: releases the messages of one poll without counting a failed delivery.</summary>
+    public ValueTask ReleaseAsync(PolledPartition polled)
     {
-        if (partitions.Remove(partition, out HeldMessages? held))
+        foreach (LeasedRange lease in polled.Leases)
         {
-            await ReleaseAsync([.. held.All.Select(range => (Receipt?)ReceiptOf(partition, range))]);
+            partitions[polled.Partition].Take(lease.First, new Offset(lease.First.Value + lease.Count), static _ => { });
         }
+
+        return ReleaseAsync([.. polled.Leases.Select(lease => (Receipt?)ReceiptOf(polled.Partition, lease))]);
     }
 
     /// <summary>Gives back what the consumer has, and ends the session. Does nothing without one.</summary>

@@ -65,6 +65,8 @@ internal sealed class KafkaCaller : IKafkaClient
 
     public TimeSpan? SessionLifetime => isKnown ? credentials.LifetimeOf(http.Caller()) : null;
 
+    public bool HasSessionEnded => credentials.Refuse(http.Caller()) is not null;
+
     public Error? RefuseSession()
     {
         Error? refusal = credentials.Refuse(http.Caller());

@@ -40,9 +40,9 @@ public sealed class WaitingRequestTests
         { "gRPC subscribe", "topic", "7" },
         { "gRPC poll", "key", "16" },
         { "gRPC poll", "group", "7" },
-        { "Kafka fetch", "key", "closed" },
+        { "Kafka fetch", "key", "None, then closed" },
         { "Kafka fetch", "topic", nameof(KafkaError.TopicAuthorizationFailed) },
-        { "Kafka share fetch", "key", "closed" },
+        { "Kafka share fetch", "key", "None, then closed" },
         { "Kafka share fetch", "topic", nameof(KafkaError.UnknownTopicId) },
         { "Kafka share fetch", "group", nameof(KafkaError.GroupAuthorizationFailed) },
     };
@@ -180,9 +180,7 @@ public sealed class WaitingRequestTests
             MaxBytes = 1 << 20,
             Topics = [new() { Name = "orders", Partitions = [new() { KnownEpoch = -1, MaxBytes = 1 << 20 }] }],
         });
-        return response is null
-            ? "closed"
-            : Delivered(response) ?? KafkaWire.Read<FetchResponse>(response, 12).Topics[0].Partitions[0].Error.ToString();
+        return await OutcomeAsync(client, response!, KafkaWire.Read<FetchResponse>(response!, 12).Topics[0].Partitions[0].Error);
     }
 
     private static async Task<string> ShareFetchAsync(SecureNode node, string key)
@@ -199,10 +197,12 @@ public sealed class WaitingRequestTests
             MaxMessages = 10,
             Topics = [new() { Id = topic.Id.Value, Partitions = [new() { Index = 0 }] }],
         });
-        return response is null
-            ? "closed"
-            : Delivered(response) ?? KafkaWire.Read<ShareFetchResponse>(response, 1).Topics[0].Partitions[0].Error.ToString();
+        return await OutcomeAsync(client, response!, KafkaWire.Read<ShareFetchResponse>(response!, 1).Topics[0].Partitions[0].Error);
     }
+
+    /// <summary>The fetch always gets a response, so that a re-authentication that was sent after it is not lost.</summary>
+    private static async Task<string> OutcomeAsync(KafkaWire client, byte[] response, KafkaError error) =>
+        Delivered(response) ?? (await client.IsServedAsync() ? error.ToString() : $"{error}, then closed");
 
     private static string? Delivered(byte[] response) =>
         Encoding.Latin1.GetString(response).Contains(Secret, StringComparison.Ordinal) ? "delivered" : null;
