@@ -90,7 +90,7 @@ public sealed class ClientTelemetryTests
         Activity[] sent = [.. spans.ToArray().Where(static span => span?.DisplayName == "send later")];
         Assert.All(sent, span => Assert.Equal(request.SpanId, span.ParentSpanId));
         Assert.Equal(
-            sent.Select(static span => span.Id).Order(),
+            sent.Select(static span => $"00-{span.TraceId}-{span.SpanId}-01").Order(),
             waiting.Select(static one =>
                 Encoding.UTF8.GetString(one.Headers.Single(static header => header.Key == "traceparent").Value.Span)).Order());
     }
