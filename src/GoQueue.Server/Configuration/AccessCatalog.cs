@@ -9,7 +9,8 @@ internal static class AccessCatalog
     private const string InData = "data";
 
     public static readonly Option<bool> Enabled = OptionKinds.Switch("auth.enabled",
-        "Asks every caller who it is, and allows only what rules and roles allow. The same on all nodes. Nodes trust each other as before (peer-tls).");
+        "Requires a credential from every client and enforces roles and ACLs. Use the same value on all nodes. " +
+        "The nodes of a cluster then also need peer-auth.secret-file or peer-tls.");
 
     public static readonly Option<string> AdminKeyFile = File("auth.admin-key-file", InData, $"A file with an admin's API key that this node takes beside the keys of the cluster; made with a new key when it is not there. {InData} is {AdminKey.DefaultFileName} in the data directory. Give all nodes the same to use it at any of them.");
 
