@@ -194,7 +194,7 @@ internal sealed partial class PartitionReader
                 return; // there, from the next offset on
             }
 
-            throw new GoQueueException(ErrorCode.NotLeader, $"{address.Authority} does not lead partition {Partition} of topic '{Topic}' any more");
+            throw new GoQueueException(ErrorCode.NotLeader, $"{address.Authority} is no longer the leader of partition {Partition} of topic '{Topic}'");
         }
         finally
         {

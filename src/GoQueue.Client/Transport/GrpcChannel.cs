@@ -113,7 +113,7 @@ internal sealed class GrpcChannel : IDisposable
                 using MessageStream messages = new(body, MaxAnswerBytes);
                 using SharedBuffer? answer = await messages.ReadAsync(both.Token).ConfigureAwait(false);
                 await ReadToEndAsync(messages, response, both.Token).ConfigureAwait(false);
-                return answer is not null ? read(answer) : throw new GoQueueException(ErrorCode.Internal, $"{method} succeeded without an answer");
+                return answer is not null ? read(answer) : throw new GoQueueException(ErrorCode.Internal, $"{method} succeeded without a response");
             }
         }
         catch (Exception failure) when (failure is not GoQueueException)
@@ -201,7 +201,7 @@ internal sealed class GrpcChannel : IDisposable
     /// <summary>How a call ended whose body was read to its end.</summary>
     public static Error EndOf(HttpResponseMessage response) =>
         GrpcStatusReader.Read(response.TrailingHeaders) ?? GrpcStatusReader.Read(response.Headers)
-            ?? new Error(ErrorCode.Unreachable, "the call ended without a status, the connection was cut");
+            ?? new Error(ErrorCode.Unreachable, "the connection closed before the call returned a status");
 
     /// <summary>A request with one message and nothing after it.</summary>
     public static HttpContent FramedContent(IMessage request)
@@ -242,10 +242,10 @@ internal sealed class GrpcChannel : IDisposable
 
         if (isAboutTls)
         {
-            return new GoQueueException(ErrorCode.Unreachable, $"{address?.Authority} does not answer in TLS: write http://{address?.Authority} if it has none ({innermost.Message.TrimEnd('.')})", failure);
+            return new GoQueueException(ErrorCode.Unreachable, $"{address?.Authority} did not respond with TLS: use http://{address?.Authority} if the node has TLS disabled ({innermost.Message.TrimEnd('.')})", failure);
         }
 
-        return new GoQueueException(ErrorCode.Unreachable, $"no answer from {address?.Authority ?? "any node"}: {innermost.Message}", failure);
+        return new GoQueueException(ErrorCode.Unreachable, $"no response from {address?.Authority ?? "any node"}: {innermost.Message}", failure);
     }
 
     public void Dispose()
@@ -262,7 +262,7 @@ internal sealed class GrpcChannel : IDisposable
         {
             throw new GoQueueException(
                 ErrorCode.Unreachable,
-                $"{address.Authority} answered HTTP {(int)response.StatusCode} with content type '{response.Content.Headers.ContentType}', which is not gRPC");
+                $"{address.Authority} returned HTTP {(int)response.StatusCode} with content type '{response.Content.Headers.ContentType}', which is not gRPC");
         }
 
         return GrpcStatusReader.Read(response.Headers) is { Code: not ErrorCode.None } refusal
@@ -314,7 +314,7 @@ internal sealed class GrpcChannel : IDisposable
     private static async Task ReadToEndAsync(MessageStream messages, HttpResponseMessage response, CancellationToken cancellationToken)
     {
         using SharedBuffer? extra = await messages.ReadAsync(cancellationToken).ConfigureAwait(false);
-        Error end = extra is null ? EndOf(response) : new Error(ErrorCode.Internal, "the server sent two answers to a call that has one");
+        Error end = extra is null ? EndOf(response) : new Error(ErrorCode.Internal, "the server sent two responses to a unary call");
         if (end.Code != ErrorCode.None)
         {
             throw new GoQueueException(end.Code, end.Detail);

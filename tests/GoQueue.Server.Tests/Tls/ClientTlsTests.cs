@@ -63,7 +63,7 @@ public sealed class ClientTlsTests : IDisposable
         await using TestNode expired = await StartAsync(authority.Write("old", TimeSpan.FromDays(3), TimeSpan.FromDays(1)));
         Assert.Contains("expired at", await RefusalAsync(expired, "https://localhost", trusting), StringComparison.Ordinal);
         await using TestNode plain = await TestNode.StartAsync();
-        Assert.Contains("does not answer in TLS: write http://", await RefusalAsync(plain, "https://localhost", trusting), StringComparison.Ordinal);
+        Assert.Contains("did not respond with TLS: use http://", await RefusalAsync(plain, "https://localhost", trusting), StringComparison.Ordinal);
     }
 
     [Fact]
