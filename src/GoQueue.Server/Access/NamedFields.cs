@@ -33,6 +33,18 @@ internal static class NamedFields
             return;
         }
 
+        if (value is IList list && ItemOf(value.GetType()) is { IsValueType: true })
+        {
+            for (int i = 0; i < list.Count; i++)
+            {
+                object? copy = list[i]; // boxing copies a struct, so the translated item is stored back
+                Translate(copy, translate);
+                list[i] = copy;
+            }
+
+            return;
+        }
+
         if (value is IEnumerable many)
         {
             foreach (object? one in many)
@@ -83,7 +95,7 @@ internal static class NamedFields
     private static bool HasNames(Type type, HashSet<Type> seen)
     {
         type = ItemOf(type) ?? type;
-        if (!type.IsClass || type == typeof(string) || (type.Assembly != typeof(NamedFields).Assembly && type.Assembly != typeof(V1.Topic).Assembly) || !seen.Add(type))
+        if (type.IsInterface || type == typeof(string) || (type.Assembly != typeof(NamedFields).Assembly && type.Assembly != typeof(V1.Topic).Assembly) || !seen.Add(type))
         {
             return false;
         }
