@@ -204,7 +204,8 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
             return batch;
         }
 
-        Result<SharedBuffer> validated = await schemas.PassAsync(partition.Partition.Topic, partition.Topic, SharedBuffer.CopyOf(batch.Span));
+        Result<SharedBuffer> validated = await schemas.PassAsync(
+            partition.Partition.Topic, partition.Topic, SharedBuffer.CopyOf(batch.Span));
         if (!validated.TryGet(out SharedBuffer? passed, out Error refused))
         {
             return refused;

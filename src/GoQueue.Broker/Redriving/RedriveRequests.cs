@@ -152,7 +152,8 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
 
     private async ValueTask<Result<Redrive>> DecideAsync(Redrive redrive)
     {
-        AlterJobCommand command = new(redrive.Id, redrive.Version, redrive.State is RedriveState.Running or RedriveState.Paused, redrive.ToDocument())
+        AlterJobCommand command = new(
+            redrive.Id, redrive.Version, redrive.State is RedriveState.Running or RedriveState.Paused, redrive.ToDocument())
         {
             Evicts = redrive.Id == 0 ? RedriveSlots.ChooseEviction(metadata.Image) : 0,
         };

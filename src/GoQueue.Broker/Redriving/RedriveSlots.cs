@@ -9,7 +9,7 @@ namespace GoQueue.Broker.Redriving;
 /// <summary>Shares the cluster's <see cref="JobImage.MaxCount"/> job slots between tenants.</summary>
 internal static class RedriveSlots
 {
-    /// <summary>The job that a new plan evicts: the oldest inactive one of the tenant that has the most. 0 when there is no choice.</summary>
+    /// <summary>The job to evict: the oldest inactive one of the tenant that has the most. 0 for no preference.</summary>
     public static long ChooseEviction(MetadataImage image) =>
         image.Tenants.Count == 0 || image.Jobs.Count < JobImage.MaxCount
             ? 0

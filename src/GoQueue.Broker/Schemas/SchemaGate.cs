@@ -150,7 +150,10 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
     {
         MetadataImage image = metadata.Image;
         SchemaRegistry registry = image.Schemas;
-        return registry.TryGetSchema(id, out SchemaImage? schema) && registry.IsOwnedBy(id, tenant, image.Tenants) ? documents.Open(registry, schema).TryGet(out SchemaDocument? document, out Error broken) ? document : Mismatch($"schema {id} cannot be used: {broken.Detail}")
+        return registry.TryGetSchema(id, out SchemaImage? schema) && registry.IsOwnedBy(id, tenant, image.Tenants)
+            ? documents.Open(registry, schema).TryGet(out SchemaDocument? document, out Error broken)
+                ? document
+                : Mismatch($"schema {id} cannot be used: {broken.Detail}")
             : IsNews(registry, id) ? new Error(ErrorCode.MetadataUnavailable, $"this node does not know yet whether there is a schema with the id {id}; repeat")
             : Mismatch($"no schema has the id {id}");
     }

@@ -7,7 +7,7 @@ using GoQueue.Metadata.Tenants;
 
 namespace GoQueue.Broker.Schemas;
 
-/// <summary>Separates the tenants that share the schema registry. These decisions are made before a command is proposed.</summary>
+/// <summary>Separates the tenants that share the schema registry. The proposing node runs these checks.</summary>
 internal static class TenantSchemas
 {
     /// <summary>

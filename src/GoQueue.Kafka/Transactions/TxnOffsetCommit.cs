@@ -25,7 +25,8 @@ internal sealed partial class TxnOffsetCommitRequest
             positions.AddRange(errors[i] == KafkaError.None ? Topics[i].Partitions.Select(one => new CommittedPosition(new TopicPartition(topic!.Id, new PartitionIndex(one.Index)), new Offset(one.Offset))) : []);
         }
 
-        all = all != KafkaError.None || positions.Count == 0 ? all : await CommitAsync(names.Inner(Group), positions, broker, id, to.Version >= RaisedTransaction.FirstCommit, gone);
+        all = all != KafkaError.None || positions.Count == 0 ? all
+            : await CommitAsync(names.Inner(Group), positions, broker, id, to.Version >= RaisedTransaction.FirstCommit, gone);
         new TxnOffsetCommitResponse { Topics = [.. Topics.Select((topic, i) => Show(topic, all != KafkaError.None ? all : errors[i]))] }.Write(to);
     }
 
@@ -59,7 +60,8 @@ internal sealed partial class TxnOffsetCommitRequest
         return KafkaError.None;
 
         // Older clients are not told of a foreign identity, which some take for the end of the producer: so they abort.
-        KafkaError Tell(ErrorCode code) => code != ErrorCode.TransactionEnded ? code.ToGroupError() : !isRaised ? KafkaError.UnknownMemberId : KafkaError.TransactionAbortable;
+        KafkaError Tell(ErrorCode code) => code != ErrorCode.TransactionEnded ? code.ToGroupError()
+            : !isRaised ? KafkaError.UnknownMemberId : KafkaError.TransactionAbortable;
     }
 
     /// <summary>Whoever has the partition, when the client does not say which member it is.</summary>

@@ -26,7 +26,8 @@ internal static class JobFields
         return job.Id < 0 ? job with { Id = 0, Evicts = -job.Id } : job;
     }
 
-    private static AlterJobCommand ReadJob(this ref FieldReader from) => new(from.ReadInt64(), from.ReadInt64(), from.ReadBoolean(), from.ReadText(JobImage.MaxDocument));
+    private static AlterJobCommand ReadJob(this ref FieldReader from) =>
+        new(from.ReadInt64(), from.ReadInt64(), from.ReadBoolean(), from.ReadText(JobImage.MaxDocument));
 
     public static void WriteJobs(this IBufferWriter<byte> to, ImmutableSortedDictionary<long, JobImage> jobs)
     {

@@ -168,7 +168,8 @@ internal static class SchemaRules
 
         bool isFull = (subject.Revision == 0 && before.SubjectCount >= SchemaRegistry.MaxSubjects) || subject.Versions.Count >= SchemaRegistry.MaxVersions
             || subject.Versions is [.., { Version: int.MaxValue }]
-            || (schema is null && (before.SchemaCount >= SchemaRegistry.MaxSchemas || (before.IsIdCounterExhausted && !command.BypassesIdCounter)
+            || (schema is null && (before.SchemaCount >= SchemaRegistry.MaxSchemas
+                || (before.IsIdCounterExhausted && !command.BypassesIdCounter)
                 || before.TextLength + command.Text.Length > SchemaRegistry.MaxTextLength));
         return isFull ? TooMany() : null;
     }

@@ -86,7 +86,8 @@ internal static class TenantNamesExtensions
     public static string Shown(this HttpContext http, string name) => http.Features.Get<Caller>() is { } caller ? caller.Names.Leave(name) : name;
 
     public static Error Shown(this HttpContext http, in Error error) =>
-        http.Features.Get<Caller>() is { } caller && caller.Names != TenantNames.Default ? error with { Detail = caller.Names.LeaveText(error.Detail) }
+        http.Features.Get<Caller>() is { } caller && caller.Names != TenantNames.Default
+            ? error with { Detail = caller.Names.LeaveText(error.Detail) }
         : ForeignNames.ForClusterCall(http) is { } foreign ? error with { Detail = foreign.Hide(error.Detail) }
         : error;
 }

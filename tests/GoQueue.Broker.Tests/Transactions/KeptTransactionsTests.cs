@@ -88,7 +88,8 @@ public sealed class KeptTransactionsTests
     private async Task<PublishReceipt> PublishAsync(TestBroker broker, TopicPartition partition, ProducerIdentity client, int sequence, string value)
     {
         Result<ProducerIdentity> open = await KeptTransactions.FindOpenAsync(
-            broker.Transactions, (await broker.Transactions.ListAsync(default)).Value, new TransactionReference(Id, client), partition, default);
+            broker.Transactions, (await broker.Transactions.ListAsync(default)).Value, new TransactionReference(Id, client),
+                partition, default);
         if (!open.TryGet(out ProducerIdentity transaction, out Error refused))
         {
             return new PublishReceipt(refused, Offset.None, UnixMillis.None, 0, Flushed: false);

@@ -111,10 +111,12 @@ internal sealed class KeptTransactionClient(ClientWorld world, int number) : Tra
         }
     }
 
-    private async ValueTask<PublishReceipt> PublishAsync(INodeProgram node, ProducerIdentity producer, Batch batch, int sequence, UnixMillis time)
+    private async ValueTask<PublishReceipt> PublishAsync(
+        INodeProgram node, ProducerIdentity producer, Batch batch, int sequence, UnixMillis time)
     {
         Result<ProducerIdentity> open = await KeptTransactions.FindOpenAsync(
-            node.Transactions, node.Image!.Transactions, new TransactionReference(Process.Name, producer), batch.Partition, CancellationToken.None);
+            node.Transactions, node.Image!.Transactions, new TransactionReference(Process.Name, producer),
+                batch.Partition, CancellationToken.None);
         if (!open.TryGet(out ProducerIdentity transaction, out Error refused))
         {
             return new PublishReceipt(refused, Offset.None, UnixMillis.None, 0, Flushed: false);
