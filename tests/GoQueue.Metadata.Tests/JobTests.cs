@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Jobs;
 using static GoQueue.Metadata.Tests.Sample;
@@ -31,5 +32,18 @@ public sealed class JobTests
 
         Assert.Equal(ErrorCode.PreconditionFailed, state.Apply(new AlterJobCommand(0, 0, IsActive: true, "too many"), 1001).Error?.Code);
         Assert.NotNull(state.Apply(new AlterJobCommand(1, 1, IsActive: true, "but it goes on"), 1002) as MetadataOutcome.JobAltered);
+    }
+
+    [Fact]
+    public void A_new_job_evicts_the_job_that_it_names_from_level_2_on()
+    {
+        AlterJobCommand plan = new(0, 0, IsActive: false, "plan");
+        MetadataState state = StateAfter([.. Enumerable.Repeat(plan, JobImage.MaxCount)]);
+
+        Assert.Null(state.Apply(MetadataCommandCodec.Decode(Encoded(plan with { Evicts = 7 })).Value, 1000).Error);
+
+        Assert.Equal((true, false), (state.Image.Jobs.ContainsKey(1), state.Image.Jobs.ContainsKey(7)));
+        MetadataImage old = StateAfter(new FormClusterCommand("cluster") { Level = FormatLevel.One }).Image;
+        Assert.Equal(plan, CommandLevel.Fit(plan with { Evicts = 7 }, old, static _ => FormatLevel.One).Value);
     }
 }
