@@ -12,6 +12,7 @@ using GoQueue.Server.Administration;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Connections;
 using GoQueue.Server.DataDirectory;
+using GoQueue.Server.Diagnostics;
 using GoQueue.Server.Formation;
 using GoQueue.Server.Health;
 using GoQueue.Server.Redrives;
@@ -52,6 +53,7 @@ internal static class BrokerComposition
             BrokerMetrics metrics = Owned(new BrokerMetrics(services.GetRequiredService<IMeterFactory>()), closing);
 
             OpenedCluster cluster = await new ClusterComposition(claim, options, services, metadataLoop, metadataSnapshots).OpenAsync(closing, cancellationToken);
+            (logging as KeepingLoggerFactory)?.TopicNames.Follow(() => cluster.Metadata.Image);
             services.GetRequiredService<NodeSurvey>().Join(cluster.Transport);
             services.GetRequiredService<TroubleTimes>().Join(cluster.Transport);
             NodeSettings settings = services.GetRequiredService<NodeSettings>();
