@@ -93,26 +93,36 @@ public sealed class BrokerNode : IAsyncDisposable
         background.Start("maintenance", new MaintenanceRounds(options, environment, partitions).RunAsync);
         background.Start("scrubbing", new ScrubRounds(options, environment, partitions).RunAsync);
         background.Start("expiring leases", new DeliveryRounds(environment, partitions, deliveries, written).RunAsync);
-        background.Start("ending splits", new SplitEnds(environment, partitions, metadata).RunAsync);
+        background.Start("completing partition splits", new SplitEnds(environment, partitions, metadata).RunAsync);
         background.Start("removing deleted topics", new DeletedTopicRounds(options.Node, environment, partitions, metadata).RunAsync);
         background.Start("delivering delayed messages", due.RunAsync);
         background.Start("measuring consumer lag", new GroupLag(environment, partitions, metadata, Routes).RunAsync);
-        environment.Metrics.Observe("goqueue.groups.held.messages", null, "Messages that wait for an earlier one of their key, in groups that keep the order of keys.", () => deliveries.Held);
+        environment.Metrics.Observe("goqueue.groups.held.messages", null,
+            "Messages waiting for an earlier message with the same key, in groups with key ordering.", () => deliveries.Held);
         environment.Metrics.Groups.ObserveInFlight(deliveries.InFlightIn);
-        environment.Metrics.Observe("goqueue.groups.in.flight", null, "Messages that consumers of groups have leased from partitions led here.", () => deliveries.InFlight);
-        environment.Metrics.Observe("goqueue.memory.budget", "By", "Memory that this node may hold in buffers and caches.", () => environment.Memory.MaxBytes);
-        environment.Metrics.Observe("goqueue.memory.buffers", "By", "Memory held in buffers, those of caches included.", () => environment.Memory.HeldBytes);
-        environment.Metrics.Observe("goqueue.memory.caches", "By", "Memory held by caches, which give way when it is needed.", () => environment.Memory.CachedBytes);
-        environment.Metrics.Observe("goqueue.delayed.pending.messages", null, "Delayed messages that wait in partitions led here.", () => partitions.Loops.Sum(static loop => loop.LeadingEpoch == LeaderEpoch.None ? 0 : loop.ScheduledCount));
-        environment.Metrics.Observe("goqueue.transactions.open", null, "Transactions of the cluster that are open or being ended.", () => metadata.Image.Transactions.OpenCount);
+        environment.Metrics.Observe("goqueue.groups.in.flight", null,
+            "Messages currently leased from the partitions that this node leads.", () => deliveries.InFlight);
+        environment.Metrics.Observe("goqueue.memory.budget", "By",
+            "Memory budget of this node for buffers and caches.", () => environment.Memory.MaxBytes);
+        environment.Metrics.Observe("goqueue.memory.buffers", "By", "Memory used by buffers, including caches.", () => environment.Memory.HeldBytes);
+        environment.Metrics.Observe("goqueue.memory.caches", "By", "Memory used by evictable caches.", () => environment.Memory.CachedBytes);
+        environment.Metrics.Observe("goqueue.delayed.pending.messages", null,
+            "Pending delayed messages in the partitions that this node leads.", () => partitions.Loops.Sum(static loop => loop.LeadingEpoch == LeaderEpoch.None ? 0 : loop.ScheduledCount));
+        environment.Metrics.Observe("goqueue.transactions.open", null,
+            "Transactions in the cluster that are open or completing.", () => metadata.Image.Transactions.OpenCount);
         environment.Metrics.Observe("goqueue.storage.partitions", null, "Partitions open on this node.", () => partitions.Count);
         environment.Metrics.Observe("goqueue.storage.size.bytes", "By", "Bytes of all partition logs of this node.", () => partitions.Loops.Sum(loop => loop.SizeBytes));
-        environment.Metrics.Observe("goqueue.storage.deleted.size.bytes", "By", "Bytes on this node of topics that were deleted and can be restored.", () => partitions.KeptBytes);
+        environment.Metrics.Observe("goqueue.storage.deleted.size.bytes", "By",
+            "Disk space used on this node by deleted topics that can still be restored.", () => partitions.KeptBytes);
         environment.Metrics.Observe("goqueue.replication.leaders", null, "Partitions that this node leads.", () => partitions.Loops.Count(loop => loop.Cell.Figures().Leads));
-        environment.Metrics.Observe("goqueue.replication.under.replicated.partitions", null, "Partitions led here of which a replica is not in sync.", () => partitions.Loops.Count(loop => loop.Cell.Figures().IsUnderReplicated));
-        environment.Metrics.Observe("goqueue.replication.under.min.in.sync.partitions", null, "Partitions led here whose high watermark stands still, because too few replicas are in sync.", () => partitions.Loops.Count(loop => loop.Cell.Figures().IsBlocked));
-        environment.Metrics.Observe("goqueue.replication.in.sync.replicas", null, "In-sync replicas of all partitions led here.", () => partitions.Loops.Sum(loop => (long)loop.Cell.Figures().InSync));
-        environment.Metrics.Observe("goqueue.replication.lag.records", null, "Records that the slowest follower of any partition led here still lacks.", () => partitions.Loops.Select(loop => loop.Cell.Figures().LargestLag).DefaultIfEmpty().Max());
+        environment.Metrics.Observe("goqueue.replication.under.replicated.partitions", null,
+            "Partitions led by this node that have a replica out of sync.", () => partitions.Loops.Count(loop => loop.Cell.Figures().IsUnderReplicated));
+        environment.Metrics.Observe("goqueue.replication.under.min.in.sync.partitions", null,
+            "Partitions led by this node whose high watermark cannot advance because too few replicas are in sync.", () => partitions.Loops.Count(loop => loop.Cell.Figures().IsBlocked));
+        environment.Metrics.Observe("goqueue.replication.in.sync.replicas", null,
+            "Total in-sync replicas of the partitions that this node leads.", () => partitions.Loops.Sum(loop => (long)loop.Cell.Figures().InSync));
+        environment.Metrics.Observe("goqueue.replication.lag.records", null,
+            "Lag in records of the slowest follower, over all partitions that this node leads.", () => partitions.Loops.Select(loop => loop.Cell.Figures().LargestLag).DefaultIfEmpty().Max());
     }
 
     /// <summary>The partitions open here, in order, for the simulator.</summary>

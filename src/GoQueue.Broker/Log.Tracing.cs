@@ -5,7 +5,7 @@ namespace GoQueue.Broker;
 /// <summary>The recorded lives of messages, ids 2110-2119.</summary>
 internal static partial class Log
 {
-    [LoggerMessage(2110, LogLevel.Warning, "Steps in the lives of messages could not be written and are dropped, until the disk takes them again")]
+    [LoggerMessage(2110, LogLevel.Warning, "Trace events could not be written; they are dropped until writes to the disk succeed again")]
     public static partial void TracesNotWritten(ILogger logger, Exception failure);
 
     [LoggerMessage(2111, LogLevel.Warning, "Dropped {Count} trace events that could not be written before the shutdown")]

@@ -23,14 +23,19 @@ internal sealed class DeliveryMetrics : IDisposable
     {
         meter = meters.Create("GoQueue.Groups");
         delivered = meter.CreateCounter<long>("goqueue.groups.delivered.messages", null, "Messages leased to consumers of groups.");
-        redelivered = meter.CreateCounter<long>("goqueue.groups.redelivered.messages", null, "Those of them that were delivered before.");
+        redelivered = meter.CreateCounter<long>("goqueue.groups.redelivered.messages", null,
+            "Redeliveries among the messages leased to consumers.");
         byPriority = meter.CreateCounter<long>("goqueue.priority.delivered.messages", null, "Messages leased to consumers of groups, by priority.");
-        acknowledged = meter.CreateCounter<long>("goqueue.groups.acknowledged.messages", null, "Messages acknowledged one by one; commits by offset are not counted.");
-        failed = meter.CreateCounter<long>("goqueue.groups.failed.messages", null, "Deliveries that ended without success: returned, rejected, or not settled in time.");
-        expired = meter.CreateCounter<long>("goqueue.groups.expired.messages", null, "Deliveries that were not settled in time.");
+        acknowledged = meter.CreateCounter<long>("goqueue.groups.acknowledged.messages", null,
+            "Individually acknowledged messages. Offset commits are not counted.");
+        failed = meter.CreateCounter<long>("goqueue.groups.failed.messages", null,
+            "Failed deliveries: the message was nacked or rejected, or its lease expired.");
+        expired = meter.CreateCounter<long>("goqueue.groups.expired.messages", null, "Deliveries whose lease expired.");
         deadLetters = meter.CreateCounter<long>("goqueue.groups.dead.letters", null, "Messages copied to dead-letter topics.");
-        lettersRefused = meter.CreateCounter<long>("goqueue.groups.refused.dead.letters", null, "Messages that a dead-letter topic did not take; they stay where they are and are tried again.");
-        redriven = meter.CreateCounter<long>("goqueue.groups.redriven.messages", null, "Dead letters sent again by redrives of the cluster.");
+        lettersRefused = meter.CreateCounter<long>("goqueue.groups.refused.dead.letters", null,
+            "Messages that a dead-letter topic rejected. The broker keeps these messages and retries.");
+        redriven = meter.CreateCounter<long>("goqueue.groups.redriven.messages", null,
+            "Dead-lettered messages that this node has redriven.");
         BrokerMetrics.ShowFromZero(delivered, redelivered, acknowledged, failed, expired, deadLetters, lettersRefused, redriven);
         meter.CreateObservableGauge(
             "goqueue.groups.lag.messages", () => Lag, null, "Consumer lag of a group in a topic. Sum it over all nodes.");
@@ -38,7 +43,8 @@ internal sealed class DeliveryMetrics : IDisposable
 
     /// <summary>Leased now, by lane.</summary>
     public void ObserveInFlight(Func<PriorityLane, long> inFlightIn) => meter.CreateObservableGauge(
-        "goqueue.priority.in.flight", () => LaneTags.Select((tag, lane) => new Measurement<long>(inFlightIn((PriorityLane)lane), tag)), null, "Messages that consumers of groups have leased from partitions led here, by priority.");
+        "goqueue.priority.in.flight", () => LaneTags.Select((tag, lane) => new Measurement<long>(inFlightIn((PriorityLane)lane), tag)), null,
+            "Messages currently leased from the partitions that this node leads, by priority.");
 
     /// <summary>As last counted.</summary>
     public IReadOnlyList<Measurement<long>> Lag { get; set; } = [];

@@ -53,7 +53,8 @@ internal sealed class DeliveryTable(DeliveryServices services)
             OperationKind.ForgetGroup when GroupQuestion.Read(body) is { } group => ForgetAsync(partition, group),
             OperationKind.CountLeased when LeasedQuestion.Read(body) is { } question => new(LeasedQuestion.Reply(services.Consumers.CountOf(question.Group, question.Consumer))),
             OperationKind.DescribeLanes => LaneTable.DescribeAsync(partition, group => deliveries.GetValueOrDefault((partition.Partition, group))),
-            _ => new(OperationReply.Refused(ErrorCode.MalformedRequest, $"operation {operation.Kind} with {body.Length} bytes is not known here")),
+            _ => new(OperationReply.Refused(ErrorCode.MalformedRequest,
+                $"operation {operation.Kind} with {body.Length} bytes is not supported by this node")),
         };
     }
 
@@ -137,7 +138,8 @@ internal sealed class DeliveryTable(DeliveryServices services)
         }
 
         return messages == 0 && (partition.HighWatermark < folded || !await partition.ProveLeadershipAsync(leadership))
-            ? OperationReply.Refused(ErrorCode.OffsetNotAvailable, $"the newest positions in partition {partition.Partition} are not committed yet")
+            ? OperationReply.Refused(ErrorCode.OffsetNotAvailable,
+                $"the latest group offsets in partition {partition.Partition} are not replicated yet")
             : UnsettledQuestion.Reply(messages);
     }
 
@@ -248,7 +250,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
         LeaderEpoch leadership = partition.LeadingEpoch;
         if (leadership == LeaderEpoch.None)
         {
-            return new Error(ErrorCode.NotLeader, $"partition {partition.Partition} is not led here");
+            return new Error(ErrorCode.NotLeader, $"this node is not the leader of partition {partition.Partition}");
         }
 
         (TopicPartition, GroupId) key = (partition.Partition, group);

@@ -95,13 +95,13 @@ internal sealed partial class GroupRequests
         IReadOnlyList<string> names = request.Topics ?? [];
         if (names.Count == 0)
         {
-            return new Error(ErrorCode.InvalidArgument, "a poll names a topic, or a member that has joined");
+            return new Error(ErrorCode.InvalidArgument, "a poll must specify a topic or a group member");
         }
 
         MetadataImage image = metadata.Image;
         if (names.FirstOrDefault(name => !image.TryGetTopic(name, out _) && (!TopicPattern.IsOne(name) || image.ValidateTopicPattern(name) is not null)) is { } unknown)
         {
-            return image.ValidateTopicPattern(unknown) ?? new Error(ErrorCode.UnknownTopic, $"there is no topic '{unknown}'");
+            return image.ValidateTopicPattern(unknown) ?? new Error(ErrorCode.UnknownTopic, $"topic '{unknown}' does not exist");
         }
 
         Source[] partitions = [.. TopicPattern.Find(image, names).SelectMany(topic => Partitions(topic).Where(partition => request.Partitions?.Contains(partition) is not false).Select(partition => new Source(topic.Name, partition, 0, AddedAt(partition))))];
@@ -146,7 +146,8 @@ internal sealed partial class GroupRequests
             using OperationReply reply = answer;
             if (leased is null)
             {
-                Error why = reply.Error.Code != ErrorCode.None ? reply.Error : new Error(ErrorCode.Internal, $"the leader of {source.Partition} answered something else than leases");
+                Error why = reply.Error.Code != ErrorCode.None ? reply.Error : new Error(ErrorCode.Internal,
+                    $"the leader of {source.Partition} returned an unexpected response to a poll");
                 failure ??= why;
                 if (MayHideLeases(why, sources, request))
                 {
@@ -173,7 +174,8 @@ internal sealed partial class GroupRequests
         }
 
         // A partition without a leader does not stop the others. When none of them answers, the caller is told why.
-        return hasAnswer ? sources.ToResult(found, request.Received) : failure ?? new Error(ErrorCode.NotLeader, $"none of the {partitions.Count} partitions has a leader that answers now");
+        return hasAnswer ? sources.ToResult(found, request.Received) : failure ?? new Error(ErrorCode.NotLeader,
+            $"none of the {partitions.Count} partitions has a reachable leader");
     }
 
     /// <summary>Not to be cancelled on the way: what is leased then would be lost to everybody until its time is over.</summary>

@@ -30,8 +30,9 @@ internal sealed partial class GroupRequests
             if (!mayCommit)
             {
                 return new Error(ErrorCode.FencedMember, owner.IsNobody
-                    ? $"partition {position.Partition.Partition} of topic {NameOf(position.Partition.Topic)} is not assigned to {request.Member?.Member ?? "somebody outside the group"}"
-                    : $"partition {position.Partition.Partition} of topic {NameOf(position.Partition.Topic)} belongs to another member since epoch {owner.Epoch}");
+                    ? $"partition {position.Partition.Partition} of topic {NameOf(position.Partition.Topic)} is not assigned to {request.Member?.Member ?? "a client outside the group"}"
+                    : $"partition {position.Partition.Partition} of topic {NameOf(position.Partition.Topic)} was reassigned to "
+                        + $"another member in epoch {owner.Epoch}");
             }
 
             int epoch = request.Member is null ? EpochOf(group) : owner.Epoch;
@@ -54,12 +55,14 @@ internal sealed partial class GroupRequests
 
         if (!metadata.Image.TryGetTopic(request.Topic, out TopicImage? topic))
         {
-            return new Error(ErrorCode.UnknownTopic, $"there is no topic '{request.Topic}'");
+            return new Error(ErrorCode.UnknownTopic, $"topic '{request.Topic}' does not exist");
         }
 
         if (group.Members.Count > 0 && !request.IsDryRun && request.Planned is null)
         {
-            return new Error(ErrorCode.GroupNotEmpty, $"group {group.Name} has {group.Members.Count} members: send the plan of a dry run, and they go on from there; or stop them first");
+            return new Error(ErrorCode.GroupNotEmpty,
+                $"group {group.Name} has {group.Members.Count} members: stop them first, or send the plan from a dry run to reset the "
+                + "offsets while they run");
         }
 
         if (request.Planned is { } planned && !request.IsDryRun)
@@ -138,7 +141,8 @@ internal sealed partial class GroupRequests
 
         if (PositionReply.Read(reply.Body.Span) is not { } stand)
         {
-            return new Error(ErrorCode.Internal, $"the leader of {partition} answered something else than a position");
+            return new Error(ErrorCode.Internal,
+                $"the leader of {partition} returned an unexpected response to a request for group offsets");
         }
 
         bool startsAtEnd = group is not null && GroupPosition.StartOf(group, AddedAt(partition)) == GroupStart.Latest;
@@ -212,7 +216,7 @@ internal sealed partial class GroupRequests
 
         await membership.NoteUseAsync(group, cancellationToken);
         return group.Members.Count > 0
-            ? new Error(ErrorCode.FencedMember, $"group {request.Group} has members; only they commit, with their member id and epoch")
+            ? new Error(ErrorCode.FencedMember, $"group {request.Group} has members; a commit must include a member id and epoch")
             : new Committer(group, 0);
     }
 

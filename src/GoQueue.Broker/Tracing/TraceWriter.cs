@@ -57,9 +57,10 @@ internal sealed class TraceWriter : IDisposable
         disk = environment.Openers ?? environment.Readers;
         store = new TraceStore(directory, options.MaxBytes);
         lines = new TraceLines(self.Value, LogOf);
-        environment.Metrics.Observe("goqueue.tracing.size.bytes", "By", "Bytes of the recorded lives of messages on this node.", () => store.Bytes);
-        environment.Metrics.ObserveCount("goqueue.tracing.steps", "Steps in the lives of messages that this node recorded.", () => Volatile.Read(ref recorded));
-        environment.Metrics.ObserveCount("goqueue.tracing.dropped.steps", "Steps that were not recorded, because too many waited or the disk refused them.", () => notes.Dropped);
+        environment.Metrics.Observe("goqueue.tracing.size.bytes", "By", "Disk space used by trace events on this node.", () => store.Bytes);
+        environment.Metrics.ObserveCount("goqueue.tracing.steps", "Trace events recorded by this node.", () => Volatile.Read(ref recorded));
+        environment.Metrics.ObserveCount("goqueue.tracing.dropped.steps",
+            "Trace events dropped because the backlog was full or the write failed.", () => notes.Dropped);
     }
 
     /// <summary>Limits the time for the remaining backlog. Call before <see cref="RunAsync"/> is cancelled.</summary>

@@ -56,5 +56,5 @@ public static class RecordId
 
     private static Error Refuse(int length) => new(
         ErrorCode.InvalidArgument,
-        length == 0 ? "the message id is empty: omit it, or use a unique id" : $"a message id has {length} bytes, {MaxBytes} are allowed");
+        length == 0 ? "the message id is empty: omit it, or use a unique id" : $"the message id has {length} bytes; the limit is {MaxBytes}");
 }

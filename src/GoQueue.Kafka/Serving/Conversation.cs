@@ -177,7 +177,7 @@ internal sealed class Conversation(KafkaListener listener, IDuplexPipe connectio
         {
             result = "failed";
             Log.RequestFailed(log, client.Address, api.Name, failure);
-            throw new IOException("the request failed: the client asks again over another connection", failure);
+            throw new IOException("the request failed; the client retries on a new connection", failure);
         }
         finally
         {

@@ -73,7 +73,8 @@ internal sealed class SaslSession(IKafkaClient client)
 
         if (login.IsBare)
         {
-            to.Raw(answer.TryGet(out string? token, out _) ? token : throw new IOException("the login failed, and this kind of it has no other answer than the end of the connection"));
+            to.Raw(answer.TryGet(out string? token, out _) ? token : throw new IOException(
+                "authentication failed; this SASL exchange can report a failure only by closing the connection"));
             return;
         }
 

@@ -12,13 +12,20 @@ internal static class AccessCatalog
         "Requires a credential from every client and enforces roles and ACLs. Use the same value on all nodes. " +
         "The nodes of a cluster then also need peer-auth.secret-file or peer-tls.");
 
-    public static readonly Option<string> AdminKeyFile = File("auth.admin-key-file", InData, $"A file with an admin's API key that this node takes beside the keys of the cluster; made with a new key when it is not there. {InData} is {AdminKey.DefaultFileName} in the data directory. Give all nodes the same to use it at any of them.");
+    public static readonly Option<string> AdminKeyFile = File("auth.admin-key-file", InData,
+        "File with an admin API key that this node accepts in addition to the cluster's keys. If the file does not exist, the node "
+        + $"creates it with a new key. {InData} means {AdminKey.DefaultFileName} in the data directory. Give all nodes the same file to "
+        + "use the key on any node.");
 
-    public static readonly Option<string> Issuer = Text("auth.jwt-issuer", ClusterTexts.None, "none, or the issuer as its tokens name it (iss)", "Takes JWT bearer tokens of this OpenID Connect issuer.");
+    public static readonly Option<string> Issuer = Text("auth.jwt-issuer", ClusterTexts.None,
+        "none, or the issuer as it appears in tokens (iss)",
+        "Accepts JWT bearer tokens from this OpenID Connect (OIDC) issuer.");
 
-    public static readonly Option<string> Audience = Text("auth.jwt-audience", "goqueue", "a text", "Whom the tokens must be meant for (aud).");
+    public static readonly Option<string> Audience = Text("auth.jwt-audience", "goqueue", "a text", "Required audience of tokens (aud).");
 
-    public static readonly Option<string> Keys = Text("auth.jwt-keys", ClusterTexts.None, "none, a file, or an https address", "The issuer's JSON Web Key Set. Without it the issuer's own description is asked, at its address and /.well-known/openid-configuration.");
+    public static readonly Option<string> Keys = Text("auth.jwt-keys", ClusterTexts.None, "none, a file, or an https address",
+        "The issuer's JSON Web Key Set (JWKS). If unset, the node uses OIDC discovery at the issuer's "
+        + "/.well-known/openid-configuration.");
 
     public static readonly Option<TimeSpan> KeysRefresh = OptionKinds.Duration("auth.jwt-keys-refresh", "1m", "1s", "1d",
         "How often the node reads the issuer's signing keys again. A withdrawn key is rejected after the next read.");
@@ -44,15 +51,20 @@ internal static class AccessCatalog
         static text => MappingOf(text)?.Values.All(static tenant => TenantName.Validate(tenant) is null) == true,
         "Maps values of the tenant claim, such as GUIDs, to tenants. If set, a token must map to exactly one tenant.");
 
-    public static readonly Option<TimeSpan> ClockSkew = OptionKinds.Duration("auth.jwt-clock-skew", "30s", "0s", "10m", "How far the clocks of the issuer and the nodes may be apart.");
+    public static readonly Option<TimeSpan> ClockSkew = OptionKinds.Duration("auth.jwt-clock-skew", "30s", "0s", "10m",
+        "Allowed clock skew between the issuer and the nodes.");
 
-    public static readonly Option<bool> OpenMetrics = OptionKinds.Switch("auth.open-metrics", "Lets everybody who reaches the metrics port read the metrics. Otherwise that takes the right to describe the cluster.");
+    public static readonly Option<bool> OpenMetrics = OptionKinds.Switch("auth.open-metrics",
+        "Allows unauthenticated access to the metrics port. Otherwise, reading metrics requires the describe permission on the cluster.");
 
-    public static readonly Option<string> AuditFile = File("audit.file", InData, $"Where administrative acts and refusals are written, one JSON object a line. {InData} is audit.jsonl in the data directory while auth.enabled, and none otherwise; none writes nothing.");
+    public static readonly Option<string> AuditFile = File("audit.file", InData,
+        $"Audit log of administrative operations and denied requests, one JSON object per line. {InData} means audit.jsonl in the data "
+        + "directory if auth.enabled is set, and none otherwise; none disables the audit log.");
 
-    public static readonly Option<long> AuditBytes = OptionKinds.Bytes("audit.max-bytes", "64MiB", "64KiB", "4GiB", "A file that has grown so large is set aside as FILE.1, and so on.");
+    public static readonly Option<long> AuditBytes = OptionKinds.Bytes("audit.max-bytes", "64MiB", "64KiB", "4GiB",
+        "Size at which the audit log is rotated to FILE.1, FILE.2 and so on.");
 
-    public static readonly Option<int> AuditFiles = OptionKinds.Number("audit.max-files", 10, 1, 1000, "files", "Files that were set aside and are kept.");
+    public static readonly Option<int> AuditFiles = OptionKinds.Number("audit.max-files", 10, 1, 1000, "files", "Number of rotated audit log files to keep.");
 
     public static IReadOnlyList<Option> All { get; } =
     [

@@ -62,7 +62,7 @@ internal static class ConfigurationLoader
         }
         else if (!option.Accepts(value.Text))
         {
-            problems.Add($"{value.Key} = '{value.Text}' ({value.Source}): allowed is {option.Allowed}");
+            problems.Add($"{value.Key} = '{value.Text}' ({value.Source}): expected {option.Allowed}");
         }
         else
         {
@@ -75,27 +75,35 @@ internal static class ConfigurationLoader
     {
         if (values.Get(OptionCatalog.GroupsHeartbeat) * 2 > values.Get(OptionCatalog.GroupsSessionTimeout))
         {
-            problems.Add($"groups.heartbeat-interval ({values.SourceOf(OptionCatalog.GroupsHeartbeat)}): at least two have to fit into groups.session-timeout " +
-                $"= '{values.TextOf(OptionCatalog.GroupsSessionTimeout)}' ({values.SourceOf(OptionCatalog.GroupsSessionTimeout)})");
+            problems.Add(
+                $"groups.heartbeat-interval ({values.SourceOf(OptionCatalog.GroupsHeartbeat)}): must be at most half of "
+                + $"groups.session-timeout = '{values.TextOf(OptionCatalog.GroupsSessionTimeout)}' "
+                + $"({values.SourceOf(OptionCatalog.GroupsSessionTimeout)})");
         }
 
         IPAddress bind = values.Get(OptionCatalog.Bind);
         if (!IPAddress.IsLoopback(bind) && !values.Get(OptionCatalog.InsecurePublic) && !values.Get(AccessCatalog.Enabled))
         {
-            problems.Add($"bind = '{bind}' ({values.SourceOf(OptionCatalog.Bind)}): the address is reachable from other machines and nobody is asked who they are; " +
-                "set auth.enabled=true, bind to loopback, or give --insecure-public when something else guards the node");
+            problems.Add(
+                $"bind = '{bind}' ({values.SourceOf(OptionCatalog.Bind)}): the address is reachable from other machines and "
+                + "authentication is disabled; set auth.enabled=true, bind to loopback, or pass --insecure-public if access to the node "
+                + "is restricted by other means");
         }
 
         Option<int>[] ports = [OptionCatalog.HttpPort, OptionCatalog.GrpcPort, OptionCatalog.KafkaPort, OptionCatalog.MetricsPort, OptionCatalog.PeerPort];
         foreach (IGrouping<int, Option<int>> same in ports.GroupBy(values.Get).Where(group => group.Key != 0 && group.Count() > 1))
         {
-            problems.Add($"port {same.Key} is given to {string.Join(" and ", same.Select(port => $"{port.Key} ({values.SourceOf(port)})"))}: each needs its own");
+            problems.Add(
+                $"port {same.Key} is assigned to {string.Join(" and ", same.Select(port => $"{port.Key} ({values.SourceOf(port)})"))}: "
+                + "each listener needs its own port");
         }
 
         if (values.Get(OptionCatalog.HttpBodyMemory) < values.Get(OptionCatalog.HttpMaxBody))
         {
-            problems.Add($"http.body-memory = '{values.TextOf(OptionCatalog.HttpBodyMemory)}' ({values.SourceOf(OptionCatalog.HttpBodyMemory)}): " +
-                $"allowed is http.max-body-bytes ({values.TextOf(OptionCatalog.HttpMaxBody)}) or more");
+            problems.Add(
+                $"http.body-memory = '{values.TextOf(OptionCatalog.HttpBodyMemory)}' "
+                + $"({values.SourceOf(OptionCatalog.HttpBodyMemory)}): must be at least http.max-body-bytes "
+                + $"({values.TextOf(OptionCatalog.HttpMaxBody)})");
         }
     }
 }

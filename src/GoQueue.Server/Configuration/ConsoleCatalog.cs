@@ -7,14 +7,18 @@ namespace GoQueue.Server.Configuration;
 internal static class ConsoleCatalog
 {
     public static readonly Option<ConsoleMode> Mode = OptionKinds.Choice("console.mode", ConsoleMode.Read,
-        "What the web console may do: read, write (change things, as far as the caller may), or off (there is none). The node refuses the rest, whatever a page sends. The REST interface itself is as before.")
+        "Access mode of the web console: read, write (allows changes within the caller's permissions) or off (disables the "
+            + "console). The node enforces the mode. The REST API is not affected.")
         .WhileRunning(static (options, value) => options.Console.Mode = value);
 
-    public static readonly Option<string> Port = OptionKinds.Text("console.port", ClusterTexts.None, "none, or 0 to 65535; 0 takes a free port", static text => ClusterTexts.IsNone(text) || TryPort(text, out _),
-        "A listener for the console alone, with its pages and the calls that they need, for those who must not reach http-port. There console.mode holds for every request. Without it the console is at http-port only, below /console.");
+    public static readonly Option<string> Port = OptionKinds.Text("console.port", ClusterTexts.None, "none, or 0 to 65535; 0 selects a free port", static text => ClusterTexts.IsNone(text) || TryPort(text, out _),
+        "Dedicated listener for the console's pages and API calls, for users who must not have access to http-port. On this port, "
+            + "console.mode applies to every request. If unset, the console is served only on http-port, at /console.");
 
     public static readonly Option<string> Hosts = OptionKinds.Text("console.hosts", ClusterTexts.None, "none, or name,name,...", static text => ClusterTexts.IsNone(text) || NamesIn(text).All(static name => Uri.CheckHostName(name) != UriHostNameType.Unknown),
-        "Names under which browsers reach console.port, through a proxy for example. Addresses, localhost, the machine's name and that of advertise.http are known; requests for other names are refused, because they may come from another web site.");
+        "Additional host names by which browsers reach console.port, for example through a proxy. IP addresses, localhost, the "
+            + "machine's name and the host of advertise.http are always allowed. Requests for other host names are rejected, because "
+            + "they may originate from another website.");
 
     public static IReadOnlyList<Option> All { get; } = [Mode, Port, Hosts];
 

@@ -28,12 +28,12 @@ internal static class OptionKinds
             int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out value) && value >= least && value <= most);
 
     public static Option<int> Port(string key, int fallback, string summary) =>
-        new(key, fallback.ToString(CultureInfo.InvariantCulture), "0 to 65535; 0 takes a free port", summary, (string text, out int value) =>
+        new(key, fallback.ToString(CultureInfo.InvariantCulture), "0 to 65535; 0 selects a free port", summary, (string text, out int value) =>
             int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out value) && value <= ushort.MaxValue);
 
     /// <summary>-1 for none.</summary>
     public static Option<int> PortOrNone(string key, string summary) =>
-        new(key, ClusterTexts.None, $"{ClusterTexts.None}, or 0 to 65535; 0 takes a free port", summary, (string text, out int value) =>
+        new(key, ClusterTexts.None, $"{ClusterTexts.None}, or 0 to 65535; 0 selects a free port", summary, (string text, out int value) =>
         {
             value = -1;
             return ClusterTexts.IsNone(text) || (int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out value) && value <= ushort.MaxValue);

@@ -10,12 +10,16 @@ internal static class TlsCatalog
 
     public const string Required = "required";
 
-    public static readonly CertificateSection AllListeners = new("tls", ClusterTexts.None, "The certificate that the HTTP, gRPC, Kafka and metrics listeners show: PEM with its intermediates, or PFX. With it they speak TLS only.");
+    public static readonly CertificateSection AllListeners = new("tls", ClusterTexts.None,
+        "Server certificate of the HTTP, gRPC, Kafka and metrics listeners: PEM with intermediate certificates, or PFX. If set, these "
+        + "listeners accept only TLS.");
 
-    public static readonly Option<string> ClientAuthority = File("tls.client-ca", "The authorities whose client certificates are accepted. Without it clients are not asked for any.");
+    public static readonly Option<string> ClientAuthority = File("tls.client-ca",
+        "CA certificates for verifying client certificates (mTLS). If unset, the node does not request client certificates.");
 
     public static readonly Option<string> ClientCertificates = OptionKinds.Text("tls.client-certificates", Optional, $"{Optional} or {Required}", static text => text is Optional or Required,
-        "With tls.client-ca: whether a client may come without a certificate. One that the authorities did not make, or that is expired, is refused either way.");
+        "With tls.client-ca: whether a client certificate is required. An expired certificate, or one from another CA, is always "
+            + "rejected.");
 
     public static readonly CertificateSection Http = Own("http-tls", "HTTP");
 
@@ -25,14 +29,19 @@ internal static class TlsCatalog
 
     public static readonly CertificateSection Metrics = Own("metrics-tls", "metrics");
 
-    public static readonly CertificateSection Peer = new("peer-tls", ClusterTexts.None, "The node's certificate for the peer port. With it all connections between nodes use TLS, both sides with certificates.");
+    public static readonly CertificateSection Peer = new("peer-tls", ClusterTexts.None,
+        "The node's certificate for the peer port. If set, all connections between nodes use mutual TLS.");
 
-    public static readonly Option<string> PeerAuthority = File("peer-tls.ca", "The cluster's own authority: whoever it certifies is a node of the cluster. Not the one that certifies clients.");
+    public static readonly Option<string> PeerAuthority = File("peer-tls.ca",
+        "The cluster's own CA. Any holder of a certificate from this CA is trusted as a node, so do not use the CA that issues client "
+        + "certificates.");
 
     public static IReadOnlyList<Option> All { get; } =
         [.. AllListeners.Options, ClientAuthority, ClientCertificates, .. Http.Options, .. Grpc.Options, .. Kafka.Options, .. Metrics.Options, .. Peer.Options, PeerAuthority];
 
-    private static CertificateSection Own(string section, string listener) => new(section, Shared, $"A certificate of its own for the {listener} listener; {Shared} takes that of tls, {ClusterTexts.None} leaves it without TLS.");
+    private static CertificateSection Own(string section, string listener) => new(section, Shared,
+        $"Separate certificate for the {listener} listener. {Shared} uses the certificate of the tls section; {ClusterTexts.None} "
+        + "disables TLS on this listener.");
 
     private static Option<string> File(string key, string summary, string kind = "PEM file") => OptionKinds.Text(key, ClusterTexts.None, $"none, or the path of a {kind}", static text => text.Length < 4096, summary);
 
@@ -45,7 +54,8 @@ internal static class TlsCatalog
             $"{name}.certificate", fallback, fallback == Shared ? $"{Shared}, {ClusterTexts.None}, or the path of a PEM or PFX file" : $"{ClusterTexts.None}, or the path of a PEM or PFX file",
             static text => text.Length < 4096, summary);
 
-        public Option<string> Key { get; } = File($"{name}.key", "Its private key; not needed when that is in the same file.");
+        public Option<string> Key { get; } = File($"{name}.key",
+            "Private key of the certificate. Not needed if the certificate file contains the key.");
 
         public Option<string> Password { get; } = File($"{name}.password-file", "A file whose first line is the password of the key or of the PFX file.", "file");
 

@@ -90,7 +90,7 @@ internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing le
     {
         if (request.Offset is < 0 or >= long.MaxValue / 4)
         {
-            throw Refusal.Of(ErrorCode.InvalidArgument, $"offset {request.Offset} is not a place in a partition");
+            throw Refusal.Of(ErrorCode.InvalidArgument, $"offset {request.Offset} is not a valid offset");
         }
 
         Offset offset = new(request.Offset);
@@ -123,7 +123,7 @@ internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing le
             V1.GroupsResetOffsetsRequest.ToOneofCase.Offset when request.Offset >= 0 => new ResetTarget.ToOffset(new Offset(request.Offset)),
             V1.GroupsResetOffsetsRequest.ToOneofCase.TimeMs when request.TimeMs >= 0 => new ResetTarget.ToTime(new UnixMillis(request.TimeMs)),
             _ when request.Planned.Count > 0 => new ResetTarget.Latest(), // not looked at
-            _ => throw Refusal.Of(ErrorCode.InvalidArgument, "one of start, offset and time_ms is needed, and none is negative"),
+            _ => throw Refusal.Of(ErrorCode.InvalidArgument, "one of start, offset and time_ms is required, and it must not be negative"),
         };
         ResetOffsetsRequest reset = new(request.Group, request.Topic, target, request.DryRun)
         {

@@ -21,7 +21,8 @@ internal sealed class MessageLeasing(BrokerPorts broker, AccessGate access, Quot
     public const int MaxBytes = 32 << 20;
     public const int MaxWaitMillis = 30_000;
 
-    public static readonly Error NotReceived = new(ErrorCode.InvalidArgument, "received is not what the answer to a poll said: give it back unchanged");
+    public static readonly Error NotReceived = new(ErrorCode.InvalidArgument,
+        "received is malformed: send the value from the poll response unchanged");
 
     /// <summary>Polls that find only expired messages before an empty answer lets the caller ask again.</summary>
     private const int MaxEmptyPolls = 64;
@@ -98,7 +99,8 @@ internal sealed class MessageLeasing(BrokerPorts broker, AccessGate access, Quot
     /// <param name="deliverAt">Null: not given. By this node's clock.</param>
     /// <returns>Null for the backoff of the topic.</returns>
     public Result<TimeSpan?> RestOf(long? delayMillis, UnixMillis? deliverAt) =>
-        delayMillis is not null && deliverAt is not null ? new Error(ErrorCode.InvalidArgument, "a delay and a time of delivery are given: use one of them")
+        delayMillis is not null && deliverAt is not null ? new Error(ErrorCode.InvalidArgument,
+            "a delay and a delivery time are mutually exclusive: specify only one")
         : deliverAt is { } at ? TimeSpan.FromMilliseconds(Math.Max(0, at.Value - UnixMillis.From(time).Value))
         : delayMillis is { } delay ? TimeSpan.FromMilliseconds(delay)
         : (TimeSpan?)null;
@@ -181,11 +183,12 @@ internal sealed class MessageLeasing(BrokerPorts broker, AccessGate access, Quot
 
     private static Error? MistakeOf(PollRequest request) =>
         request.Member is null && request.Topics is null or []
-            ? new Error(ErrorCode.InvalidArgument, "nothing says what to read: name a topic, or the member and epoch of who has joined")
+            ? new Error(ErrorCode.InvalidArgument,
+                "the request specifies nothing to read: specify a topic, or the member and epoch from the join response")
             : Outside("messages", request.MaxMessages, 1, MaxMessages)
         ?? Outside("bytes", request.MaxBytes, 1, MaxBytes)
-        ?? Outside("milliseconds to wait", request.MaxWait.TotalMilliseconds, 0, MaxWaitMillis)
-        ?? Outside("milliseconds of visibility", request.Visibility?.TotalMilliseconds ?? 1, 1, TopicSettings.LongestLeaseMillis);
+        ?? Outside("ms of wait time", request.MaxWait.TotalMilliseconds, 0, MaxWaitMillis)
+        ?? Outside("ms of visibility timeout", request.Visibility?.TotalMilliseconds ?? 1, 1, TopicSettings.LongestLeaseMillis);
 
     private static Error? MistakeOf(SettleRequest request) =>
         Outside("receipts", request.Receipts.Count, 1, MaxReceipts)

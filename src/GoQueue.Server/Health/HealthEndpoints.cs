@@ -25,13 +25,13 @@ internal static class HealthEndpoints
         ServerOptions options = endpoints.ServiceProvider.GetRequiredService<ServerOptions>();
         endpoints.MapGet("/health", context =>
                 AnswerAsync(context, StatusCodes.Status200OK, HealthOf(broker, shortages, certificates, peerPort, issuer)))
-            .Documented("Liveness", "200 as long as the process answers at all, with what this node is short of and what it knows of its cluster.", "Health", new Returns(200, typeof(HealthAnswer))).AllowAnonymous();
+            .Documented("Liveness", "Liveness check. Returns 200 whenever the process responds, with the node's resource shortages and its view of the cluster.", "Health", new Returns(200, typeof(HealthAnswer))).AllowAnonymous();
         endpoints.MapGet("/ready", context => ReadyAsync(context, node, readiness, shortages))
-            .Documented("Readiness", "200 while the node takes requests; 503 while it recovers, joins its cluster and catches up after the start, while it is fenced or out of memory, and from when it was told to stop.", "Health",
+            .Documented("Readiness", "Readiness check. Returns 200 while the node accepts requests. Returns 503 while the node recovers, joins its cluster or catches up after a start, while it is fenced or out of memory, and during shutdown.", "Health",
                 new Returns(200, typeof(HealthAnswer)), new Returns(503, typeof(HealthAnswer))).AllowAnonymous();
         endpoints.MapGet("/", context => JsonReply.SendAsync(context, StatusCodes.Status200OK, options, static (json, in given) =>
             System.Text.Json.JsonSerializer.Serialize(json, IndexOf(given), RestJson.Strict.IndexAnswer)))
-            .Documented("Index", "Where things are.", "Health", new Returns(200, typeof(IndexAnswer))).AllowAnonymous();
+            .Documented("Index", "Index of the endpoints.", "Health", new Returns(200, typeof(IndexAnswer))).AllowAnonymous();
     }
 
     private static Task ReadyAsync(HttpContext context, NodeState node, Readiness readiness, NodeShortages shortages)

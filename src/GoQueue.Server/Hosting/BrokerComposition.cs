@@ -77,9 +77,12 @@ internal static class BrokerComposition
                 Peers = cluster.Transport,
                 Quorum = cluster.Metadata,
             };
-            metrics.Observe("goqueue.storage.open.files", null, "Files of the data directory that are open; those that nobody uses are closed.", () => claim.Files.Count);
-            metrics.Observe("goqueue.storage.disk.free.bytes", "By", "Free on the disk of the data directory.", () => claim.Directory.AvailableBytes);
-            metrics.Observe("goqueue.storage.disk.size.bytes", "By", "Size of that disk.", () => new DriveInfo(options.DataDirectory).TotalSize);
+            metrics.Observe("goqueue.storage.open.files", null,
+                "Open files in the data directory. The node closes unused files.", () => claim.Files.Count);
+            metrics.Observe("goqueue.storage.disk.free.bytes", "By",
+                "Free space on the disk that holds the data directory.", () => claim.Directory.AvailableBytes);
+            metrics.Observe("goqueue.storage.disk.size.bytes", "By",
+                "Total size of the disk that holds the data directory.", () => new DriveInfo(options.DataDirectory).TotalSize);
             NodeState state = services.GetRequiredService<NodeState>();
             ILogger log = logging.CreateLogger("GoQueue.Server");
             TraceOutputs outputs = new(options.Tracing, options.NodeId, metrics);

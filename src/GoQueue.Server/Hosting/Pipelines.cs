@@ -77,7 +77,7 @@ internal static class Pipelines
             }
             catch (Exception)
             {
-                await access.EndedAsync(context, "not known: the request was cut short or failed");
+                await access.EndedAsync(context, "unknown: the request was aborted or failed");
                 throw;
             }
 

@@ -128,7 +128,7 @@ internal static class ServerProcess
         }
         catch (IOException failure) when (failure.InnerException is AddressInUseException)
         {
-            throw new StartRefusedException(ExitCodes.Failed, $"{failure.Message} Give another port, or 0 for a free one.", failure);
+            throw new StartRefusedException(ExitCodes.Failed, $"{failure.Message} Use another port, or 0 to select a free port.", failure);
         }
 
         Log.Stopping(log);
@@ -139,7 +139,7 @@ internal static class ServerProcess
 
     private static async Task ReportAsync(IReadOnlyList<string> problems)
     {
-        await Console.Error.WriteLineAsync($"goqueue-server: the configuration has {problems.Count} {(problems.Count == 1 ? "mistake" : "mistakes")}:");
+        await Console.Error.WriteLineAsync($"goqueue-server: the configuration has {problems.Count} {(problems.Count == 1 ? "error" : "errors")}:");
         foreach (string problem in problems)
         {
             await Console.Error.WriteLineAsync($"  {ServerLogging.OneLine(problem)}");

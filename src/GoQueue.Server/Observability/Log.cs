@@ -11,19 +11,19 @@ internal static partial class Log
     [LoggerMessage(1001, LogLevel.Information, "Node {NodeId} is ready; its data is in {Path}")]
     public static partial void Ready(ILogger log, string nodeId, string path);
 
-    [LoggerMessage(1002, LogLevel.Information, "Told to stop: requests under way are finished, new ones refused")]
+    [LoggerMessage(1002, LogLevel.Information, "Shutting down: completing in-flight requests and rejecting new ones")]
     public static partial void Stopping(ILogger log);
 
     [LoggerMessage(1003, LogLevel.Information, "Stopped; every log is flushed and marked clean")]
     public static partial void Stopped(ILogger log);
 
-    [LoggerMessage(1004, LogLevel.Warning, "A second signal: leaving at once, the next start will recover")]
+    [LoggerMessage(1004, LogLevel.Warning, "Received a second signal: exiting immediately; the next start runs recovery")]
     public static partial void CutShort(ILogger log);
 
-    [LoggerMessage(1005, LogLevel.Critical, "The node cannot go on")]
+    [LoggerMessage(1005, LogLevel.Critical, "The node stopped after a fatal error")]
     public static partial void Failed(ILogger log, Exception failure);
 
-    [LoggerMessage(1006, LogLevel.Warning, "Requests were still under way after {Seconds} s and were cut")]
+    [LoggerMessage(1006, LogLevel.Warning, "Aborted requests that were still in flight after {Seconds} s")]
     public static partial void DrainTimedOut(ILogger log, double seconds);
 
     [LoggerMessage(1030, LogLevel.Error, "The shutdown did not finish within shutdown-timeout ({Seconds} s); exiting now")]
@@ -32,16 +32,20 @@ internal static partial class Log
     [LoggerMessage(1031, LogLevel.Warning, "The shutdown continues without waiting for {Work}")]
     public static partial void StopStepAbandoned(ILogger log, string work);
 
-    [LoggerMessage(1007, LogLevel.Warning, "{Line} The web server lost the end of a connection whose caller reset many requests (dotnet/aspnetcore issue 51307); it is closed and its memory is free")]
+    [LoggerMessage(1007, LogLevel.Warning,
+        "{Line} The web server missed the close of a connection whose client reset many requests (dotnet/aspnetcore issue 51307); the "
+        + "connection is closed and its memory is released")]
     public static partial void ConnectionLost(ILogger log, string line);
 
-    [LoggerMessage(1008, LogLevel.Warning, "The system lets this process open {Limit} files, which leaves room for {Connections} connections and not {Wanted} (http.max-connections): raise it (ulimit -n, LimitNOFILE, --ulimit nofile)")]
+    [LoggerMessage(1008, LogLevel.Warning,
+        "The limit of {Limit} open files allows only {Connections} connections instead of {Wanted} (http.max-connections): raise the "
+        + "limit (ulimit -n, LimitNOFILE, --ulimit nofile)")]
     public static partial void FewHandles(ILogger log, int limit, int connections, int wanted);
 
-    [LoggerMessage(1009, LogLevel.Information, "{Key} is {Value} from now on ({Source})")]
+    [LoggerMessage(1009, LogLevel.Information, "{Key} changed to {Value} ({Source})")]
     public static partial void SettingChanged(ILogger log, string key, string value, OptionSource source);
 
-    [LoggerMessage(1011, LogLevel.Warning, "A setting that the cluster keeps is not in force here: {Problem}")]
+    [LoggerMessage(1011, LogLevel.Warning, "A cluster setting cannot be applied on this node: {Problem}")]
     public static partial void SettingNotTaken(ILogger log, string problem);
 
     [LoggerMessage(1010, LogLevel.Error, "Request {Method} {Route} failed (trace {TraceId})")]

@@ -180,7 +180,7 @@ internal sealed class RestContext(
         string text = (string)context.Request.RouteValues["partition"]!;
         if (!int.TryParse(text, System.Globalization.NumberStyles.None, null, out int index))
         {
-            return new Error(ErrorCode.InvalidArgument, "the partition in the path is not a whole number of 0 or more");
+            return new Error(ErrorCode.InvalidArgument, "the partition in the path must be an integer of 0 or more");
         }
 
         return index < topic.Partitions.Count
@@ -189,5 +189,6 @@ internal sealed class RestContext(
     }
 
     public static Error UnknownPartition(TopicImage topic, int index) =>
-        new(ErrorCode.UnknownPartition, $"topic {topic.Name} has partitions 0 to {topic.Partitions.Count - 1}, there is no {index}");
+        new(ErrorCode.UnknownPartition,
+            $"topic {topic.Name} has partitions 0 to {topic.Partitions.Count - 1}; partition {index} does not exist");
 }

@@ -26,8 +26,10 @@ internal sealed class TraceOutputs
         }
 
         All = all;
-        metrics.ObserveCount("goqueue.tracing.exported", "Steps on standard output, and spans that a collector took.", () => All.Sum(static output => output.Passed));
-        metrics.ObserveCount("goqueue.tracing.export.dropped", "Steps and spans that did not get there, because it was slow or away.", () => All.Sum(static output => output.Dropped));
+        metrics.ObserveCount("goqueue.tracing.exported",
+            "Trace events exported to standard output or to a collector.", () => All.Sum(static output => output.Passed));
+        metrics.ObserveCount("goqueue.tracing.export.dropped",
+            "Trace events dropped because the destination was slow or unavailable.", () => All.Sum(static output => output.Dropped));
     }
 
     public IReadOnlyList<TraceOutput> All { get; }

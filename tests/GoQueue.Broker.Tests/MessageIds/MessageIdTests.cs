@@ -197,7 +197,7 @@ public sealed class MessageIdTests
         TopicPartition partition = await broker.CreateAsync("orders");
         PublishReceipt refused = await broker.PublishAsync(partition, Batches.WithIds($"{new string('i', 10_000)}=1"));
         Assert.Equal(ErrorCode.InvalidArgument, refused.Error.Code);
-        Assert.Contains("10000 bytes, 255 are allowed", refused.Error.Detail);
+        Assert.Contains("10000 bytes; the limit is 255", refused.Error.Detail);
         Assert.Equal(
             ErrorCode.InvalidConfiguration,
             (await broker.Topics.CreateAsync(new CreateTopic("late", 1, new TopicSettingsPatch { DeduplicationWindowMillis = 31L * 86_400_000 }), default)).Error.Code);

@@ -33,7 +33,7 @@ public sealed class MessageIdTests(RunningBroker broker) : IClassFixture<Running
         Assert.Contains("\"goqueue-message-id\":\"order-4711\"", (await broker.RunAsync("consume", topic, "-o", "json")).Text, StringComparison.Ordinal);
         CommandOutcome refused = await broker.RunAsync("produce", topic, "-m", "hello", "--message-id", new string('x', 256));
         Assert.Equal(2, refused.Code);
-        Assert.Contains("255 are allowed", refused.Error, StringComparison.Ordinal);
+        Assert.Contains("the limit is 255", refused.Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -77,8 +77,8 @@ public sealed class ConfigurationTests : IDisposable
         Assert.Null(outcome.Options);
         Assert.Equal(3, outcome.Problems.Count);
         Assert.Contains($"http-prot ({file}:1): there is no such option; did you mean http-port?", outcome.Problems);
-        Assert.Contains(outcome.Problems, problem => problem.StartsWith($"log-level = 'loud' ({file}:2): allowed is trace, debug", StringComparison.Ordinal));
-        Assert.Contains(outcome.Problems, problem => problem.StartsWith($"storage.tail-cache = '8 parsecs' ({file}:4): allowed is 0 to 4GiB", StringComparison.Ordinal));
+        Assert.Contains(outcome.Problems, problem => problem.StartsWith($"log-level = 'loud' ({file}:2): expected trace, debug", StringComparison.Ordinal));
+        Assert.Contains(outcome.Problems, problem => problem.StartsWith($"storage.tail-cache = '8 parsecs' ({file}:4): expected 0 to 4GiB", StringComparison.Ordinal));
     }
 
     [Fact]

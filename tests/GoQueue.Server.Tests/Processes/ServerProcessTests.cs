@@ -98,7 +98,7 @@ public sealed class ServerProcessTests : IDisposable
         await File.WriteAllTextAsync(file, $"data: {Data}\nhttp-prot: 1\ngrpc-port: 70000\nstorage:\n  tail-cache: lots\n");
         using ServerProcessHandle server = ServerProcessHandle.Start("--config", file);
         Assert.Equal((ExitCodes.BadConfiguration, string.Empty), await server.EndAsync());
-        Assert.Contains("has 3 mistakes", server.Errors, StringComparison.Ordinal);
+        Assert.Contains("has 3 errors", server.Errors, StringComparison.Ordinal);
         Assert.Contains($"{file}:2", server.Errors, StringComparison.Ordinal);
         Assert.Contains($"{file}:3", server.Errors, StringComparison.Ordinal);
         Assert.Contains($"{file}:5", server.Errors, StringComparison.Ordinal);
@@ -141,7 +141,7 @@ public sealed class ServerProcessTests : IDisposable
         await stuck.SendAsync(Encoding.ASCII.GetBytes("POST /v1/topics/t/publish HTTP/1.1\r\nhost: localhost\r\nexpect: 100-continue\r\ncontent-type: application/json\r\ncontent-length: 100\r\n\r\n"));
         await stuck.ReceiveAsync(new byte[9]); // it reads the body now, which never comes
         server.Signal("TERM");
-        await Eventually.TrueAsync(() => server.Errors.Contains("Told to stop", StringComparison.Ordinal), "the first signal is taken");
+        await Eventually.TrueAsync(() => server.Errors.Contains("Shutting down", StringComparison.Ordinal), "the first signal is taken");
         server.Signal("TERM");
         Assert.Equal(ExitCodes.Aborted, (await server.EndAsync()).ExitCode);
     }

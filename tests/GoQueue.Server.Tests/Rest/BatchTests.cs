@@ -72,7 +72,7 @@ public sealed class BatchTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     [InlineData("{\"messages\":{}}", "expected an array")]
     [InlineData("{\"messages\":[1]}", "expected an object")]
     [InlineData("{\"messages\":[],\"messages\":[]}", "twice")]
-    [InlineData("{\"messages\":[{\"value\":1}],\"more\":1}", "not known")]
+    [InlineData("{\"messages\":[{\"value\":1}],\"more\":1}", "unknown field")]
     [InlineData("{\"\\ud800\":1}", "surrogate")]
     [InlineData("{\"messages\":[{\"value\":1},{\"value\":1,\"value\":2}]}", "message 1 of the request")]
     [InlineData("{\"messages\":[{\"value\":1},", "not valid JSON")]

@@ -84,7 +84,7 @@ internal sealed class PublishMethods(ITopicRequests topics, AccessGate gate, IPa
         PendingBatch batch = batches.Get();
         return batch.TryRead(message.PayloadAsReadOnlySequence())
             ? batch
-            : throw Refusal.Of(ErrorCode.MalformedRequest, "not a PublishStreamRequest: the bytes do not parse");
+            : throw Refusal.Of(ErrorCode.MalformedRequest, "the request is not a valid PublishStreamRequest");
     }
 
     private void WriteBatch(PendingBatch batch, SerializationContext message)

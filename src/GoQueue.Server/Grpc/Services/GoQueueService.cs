@@ -124,7 +124,8 @@ internal sealed class GoQueueService(ITopicRequests topics, IPartitionRoutes par
     {
         if (request is { HasBeforeOffset: true, BeforeOffset: < 0 })
         {
-            throw Refusal.Of(new Error(ErrorCode.InvalidArgument, $"before_offset is {request.BeforeOffset}; an offset is 0 or more, and without one everything goes"));
+            throw Refusal.Of(new Error(ErrorCode.InvalidArgument,
+                $"before_offset is {request.BeforeOffset}; use 0 or more, or omit it to delete all messages"));
         }
 
         (TopicImage topic, TopicPartition partition) = PartitionLookup.Find(topics, request.Topic, request.Partition).OrRefuse();

@@ -71,7 +71,7 @@ internal sealed class GroupEndpoints(RestContext rest, BrokerPorts broker, Group
 
         if (body.Member is null != body.Epoch is null)
         {
-            await Problem.WriteAsync(context, ErrorCode.InvalidArgument, "member and epoch belong together");
+            await Problem.WriteAsync(context, ErrorCode.InvalidArgument, "member and epoch must be specified together");
             return;
         }
 

@@ -54,12 +54,12 @@ internal sealed class BatchAssembly(TopicImage topic, KeylessSpread spread, int 
                 StrictJson.CheckEscapes(ref reader);
                 if (!reader.ValueTextEquals("messages"u8))
                 {
-                    throw RequestRefusedException.Malformed("the body has a field that is not known; it has the one field messages");
+                    throw RequestRefusedException.Malformed("the body has an unknown field; the only valid field is messages");
                 }
 
                 if (seen)
                 {
-                    throw RequestRefusedException.Malformed("the body has messages twice");
+                    throw RequestRefusedException.Malformed("the field messages appears twice in the body");
                 }
 
                 seen = true;
@@ -205,7 +205,7 @@ internal sealed class BatchAssembly(TopicImage topic, KeylessSpread spread, int 
     }
 
     private RequestRefusedException TooLarge() =>
-        new(ErrorCode.MessageTooLarge, $"it does not fit into the {topic.Settings.MaxMessageBytes} bytes that topic {topic.Name} allows");
+        new(ErrorCode.MessageTooLarge, $"it exceeds the limit of {topic.Settings.MaxMessageBytes} bytes of topic {topic.Name}");
 
     /// <summary>Takes the next place in the order of publishing; the bytes come when it is sealed.</summary>
     private OpenBatch Start(RecordBatchBuilder builder, (int Partition, int? Known) target, PriorityLane lane)
