@@ -131,9 +131,9 @@ public sealed class GroupStateTests
         Error refused = Apply(new CreateGroupCommand(Group(2), "Billing", GroupType.Shared, Assignor.Sticky, GroupStart.Earliest, Created)).Error!.Value;
         Error unknown = state.Image.FindGroup("BILLING").Error;
 
-        Assert.Contains("group billing already exists, and Billing differs from it only in case", refused.Detail, StringComparison.Ordinal);
+        Assert.Contains("group billing exists, and Billing differs from it only in case", refused.Detail, StringComparison.Ordinal);
         Assert.Equal(ErrorCode.InvalidGroupName, unknown.Code);
-        Assert.Contains("group billing already exists", unknown.Detail, StringComparison.Ordinal);
+        Assert.Contains("group billing exists", unknown.Detail, StringComparison.Ordinal);
         Assert.Equal(ErrorCode.UnknownGroup, state.Image.FindGroup("other").Error.Code);
         Assert.Equal(ErrorCode.InvalidGroupName, state.Image.FindGroup("a/b").Error.Code);
     }

@@ -85,6 +85,7 @@ public sealed class ClusterProcessTests : IDisposable
         string[] values = [.. read.GetProperty("messages").EnumerateArray().Select(message => message.GetProperty("value").GetString()!)];
         Assert.Equal("before", values[0]);
         Assert.Contains("after", values);
+        Assert.Contains("Leading partition orders-0 in epoch", Log(leader), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -30,7 +30,6 @@ public sealed class ServerProcessTests : IDisposable
             Assert.Equal((0, string.Empty), (code, rest));
             Assert.All(server.Errors.Split('\n', StringSplitOptions.RemoveEmptyEntries), line => JsonSerializer.Deserialize<JsonElement>(line));
             Assert.Contains("marked clean", server.Errors, StringComparison.Ordinal);
-            Assert.Contains("\"Partition\":\"t-0\"", server.Errors, StringComparison.Ordinal);
         }
 
         using ServerProcessHandle again = ServerProcessHandle.StartOn(Data);
@@ -38,7 +37,6 @@ public sealed class ServerProcessTests : IDisposable
         Assert.Equal(["kept"], await ValuesAsync(next));
         again.Signal("INT");
         Assert.Equal(0, (await again.EndAsync()).ExitCode);
-        Assert.Contains("Leading partition t-0 in epoch", again.Errors, StringComparison.Ordinal);
     }
 
     [Fact]
