@@ -46,7 +46,7 @@ public sealed class PublishRuns(IPartitionRoutes routes)
             return earlier;
         }
 
-        return (run.IsLocal ? routes.Here.PublishAsync(request) : routes.PublishAsync(request)).AsTask();
+        return run.IsLocal ? routes.Here.PublishAsync(request).AsTask() : routes.PublishAsync(request).AsTask();
     }
 
     private sealed class Run
