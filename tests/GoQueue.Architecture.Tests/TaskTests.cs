@@ -14,6 +14,11 @@ public sealed class TaskTests
             "GoQueue.Server.Grpc.Publishing.PendingBatch",
             ["M:System.Runtime.CompilerServices.ValueTaskAwaiter`1.GetResult"],
             "called by the awaiter when the answer is there: an await without a state machine for each batch"),
+        new(
+            "GoQueue.Server",
+            "GoQueue.Server.Hosting.StopDeadline",
+            ["M:System.Threading.Tasks.Task.Wait(System.TimeSpan)", "M:System.Threading.Tasks.Task.WaitAny(System.Threading.Tasks.Task[])"],
+            "waits on a dedicated thread, so that the shutdown deadline holds when the thread pool is starved"),
     ];
 
     public static TheoryData<string> Projects => [.. Rings.Projects.Select(project => project.Name)];
