@@ -112,18 +112,18 @@ public sealed class BrokerMetrics : IDisposable
             "Log truncations that removed committed records after an unclean election.");
         flushSeconds = meter.CreateHistogram("goqueue.storage.flush.duration", "s",
             "Duration of one flush (fsync) of a partition log.", advice: new InstrumentAdvice<double>
-        {
-            HistogramBucketBoundaries = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5],
-        });
+            {
+                HistogramBucketBoundaries = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5],
+            });
         groupBytes = meter.CreateHistogram("goqueue.storage.group", "By", "Bytes written and flushed in one group commit.", advice: new InstrumentAdvice<long>
         {
             HistogramBucketBoundaries = [1 << 10, 4 << 10, 16 << 10, 64 << 10, 256 << 10, 1 << 20, 4 << 20, 8 << 20, 16 << 20],
         });
         rebalanceSeconds = meter.CreateHistogram("goqueue.groups.rebalance.duration", "s",
             "Time until every reassigned partition of a group had reached its new owner.", advice: new InstrumentAdvice<double>
-        {
-            HistogramBucketBoundaries = [0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60],
-        });
+            {
+                HistogramBucketBoundaries = [0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60],
+            });
         ShowFromZero(
             publishedMessages, publishedBatches, duplicates, appendedBytes, fetchedBytes, fetches, failures, scrubbedBytes, scrubDamage, scrubRounds, replicatedBytes, leaderFetches, leaderFetchedBytes,
             shippedBytes, refusedShipments, corruptFetches, inSyncShrinks, inSyncExpands, truncationsBelowHighWatermark);

@@ -28,9 +28,9 @@ internal sealed class ForwardingMetrics : IDisposable
         active = meter.CreateUpDownCounter<long>("goqueue.forwarding.requests.active", null, "Forwarded requests in flight.");
         duration = meter.CreateHistogram("goqueue.forwarding.request.duration", "s",
             "Duration of forwarded requests, including long polls.", advice: new InstrumentAdvice<double>
-        {
-            HistogramBucketBoundaries = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30],
-        });
+            {
+                HistogramBucketBoundaries = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30],
+            });
     }
 
     public void Began() => active.Add(1);

@@ -18,9 +18,9 @@ internal sealed class TransactionMetrics : IDisposable
             + "by an operator.");
         decision = meter.CreateHistogram("goqueue.transactions.decision.duration", "s",
             "Time from a commit or abort request until the decision was durable.", advice: new InstrumentAdvice<double>
-        {
-            HistogramBucketBoundaries = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10],
-        });
+            {
+                HistogramBucketBoundaries = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10],
+            });
     }
 
     public void Ended(TransactionEnd how, TimeSpan took)

@@ -88,7 +88,7 @@ internal sealed partial class OffsetFetchRequest
             if (!next.IsNone && names.ShowsTopic(one.Partition.Topic, out string topic))
             {
                 stands.Add(new Stand(topic, one.Partition.Partition.Value, one.Error.Code.ToGroupError(), one.Partition, next)
-                    { IsUndecided = one.IsUndecided });
+                { IsUndecided = one.IsUndecided });
             }
         }
 

@@ -21,9 +21,9 @@ internal sealed class HttpMetrics
         requests = meter.CreateCounter<long>("goqueue.http.requests", null, "Completed HTTP requests, by method, route and status.");
         duration = meter.CreateHistogram("goqueue.http.request.duration", "s",
             "Time from the request headers to the end of the response, including long polls.", advice: new InstrumentAdvice<double>
-        {
-            HistogramBucketBoundaries = [0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30],
-        });
+            {
+                HistogramBucketBoundaries = [0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30],
+            });
         active = meter.CreateUpDownCounter<long>("goqueue.http.requests.active", null, "HTTP requests in flight.");
         meter.CreateObservableGauge("goqueue.http.body.memory", () => memory.HeldBytes, "By", "Memory used by request bodies.");
         meter.CreateObservableGauge(

@@ -25,9 +25,9 @@ internal sealed class PeerMetrics : IDisposable
             "Requests to other nodes without a response (no link, overload, disconnect or timeout), by channel.");
         roundTrip = meter.CreateHistogram(
             "goqueue.peer.round.trip", "s", "Round-trip time of heartbeats on the control channel.", advice: new InstrumentAdvice<double>
-        {
-            HistogramBucketBoundaries = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1],
-        });
+            {
+                HistogramBucketBoundaries = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1],
+            });
     }
 
     /// <summary>A gauge over the links, read when the metrics are scraped.</summary>

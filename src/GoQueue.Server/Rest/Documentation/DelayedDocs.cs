@@ -42,12 +42,20 @@ internal static class DelayedDocs
         Body = new Takes(typeof(MoveDelayedBody), """{"deliverAt":"2026-01-31T12:00:00Z"}"""),
     };
 
-    public static readonly EndpointDoc GetByKey = Get with { Summary = "Get a delayed message by its schedule key", Description =
-        "Returns the pending message that was published with this scheduleKey." };
+    public static readonly EndpointDoc GetByKey = Get with
+    {
+        Summary = "Get a delayed message by its schedule key",
+        Description =
+        "Returns the pending message that was published with this scheduleKey."
+    };
 
-    public static readonly EndpointDoc CancelByKey = Cancel with { Summary = "Cancel a delayed message by its schedule key", Description =
+    public static readonly EndpointDoc CancelByKey = Cancel with
+    {
+        Summary = "Cancel a delayed message by its schedule key",
+        Description =
         "Fails with ALREADY_DELIVERED (409) if no message is pending with this key: the message was delivered or cancelled, or never "
-        + "existed." };
+        + "existed."
+    };
 
     public static readonly EndpointDoc MoveByKey = Move with { Summary = "Reschedule a delayed message by its schedule key" };
 

@@ -35,7 +35,8 @@ internal sealed record KafkaCall(Api Api, short Version, Action<Answer> Write, F
 
     public static KafkaCall Authenticate(string? key) =>
         Of<SaslAuthenticateRequest, SaslAuthenticateResponse>(new() { Token = Encoding.UTF8.GetBytes($"\0user\0{key}") })
-            with { After = Handshake() };
+            with
+        { After = Handshake() };
 
     public static async Task<KafkaWire> ConnectAsync(SecureNode node, string? key)
     {
