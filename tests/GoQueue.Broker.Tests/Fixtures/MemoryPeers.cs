@@ -69,6 +69,8 @@ internal sealed class MemoryPeers(MemoryNetwork network, NodeId self, Guid incar
 
     public async ValueTask<Result<SharedBuffer>> CallAsync(NodeId to, PeerMessageKind kind, PeerChannel channel, SharedBuffer payload, TimeSpan timeout, CancellationToken cancellationToken)
     {
+        // The link is registered before the check, so a concurrent cut either fails the check or cancels the link.
+        using CancellationTokenSource link = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, links.GetOrAdd(to, _ => new CancellationTokenSource()).Token);
         if (network.Reach(Self, to) is not { } other || !other.calls.TryGetValue(kind, out Func<PeerMessage, CancellationToken, ValueTask<Result<PeerReply>>>? handler))
         {
             payload.Release();
@@ -77,7 +79,6 @@ internal sealed class MemoryPeers(MemoryNetwork network, NodeId self, Guid incar
 
         CallCount++;
         callsByKind.AddOrUpdate(kind, 1, (_, count) => count + 1);
-        using CancellationTokenSource link = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, links.GetOrAdd(to, _ => new CancellationTokenSource()).Token);
         Task<Result<PeerReply>> answering;
         SemaphoreSlim turn = other.order.GetOrAdd((Self, channel), _ => new SemaphoreSlim(1, 1));
         await turn.WaitAsync(CancellationToken.None);
