@@ -13,7 +13,7 @@ export DOTNET_NOLOGO := 1
 
 # What the executables are built from; a change of any of these makes `make build` do work.
 SOURCES := $(shell find src proto chaos -type f \( -name '*.cs' -o -name '*.csproj' -o -name '*.proto' -o -name '*.json' -o -name '*.yml' -o -name '*.yaml' -o -name '*.html' -o -name '*.js' -o -name '*.css' -o -name '*.txt' -o -name '*.resx' \) -not -path '*/obj/*' -not -path '*/bin/*') Directory.Build.props Directory.Packages.props global.json .editorconfig .ci/programs.proj $(shell find console -type f -not -path '*/node_modules/*' -not -path '*/dist*/*' -not -name '*.md')
-# Analyzers take half of the time of a build. Only `make lint` runs them, in an output folder of its own, so that the other targets share one incremental build.
+# Analyzers take half of the time of a build. Only `make lint` runs them; the other targets share one incremental build.
 ANALYZERS ?= false
 BUILD := dotnet build -c Release -p:RunAnalyzers=$(ANALYZERS)
 TEST := env DOTNET_TieredPGO=0 dotnet test -c Release --no-build --blame-hang-timeout 5m --blame-hang-dump-type none
@@ -92,7 +92,7 @@ contracts: solution ## record the public contracts in tests/contracts again, aft
 	@for suite in Architecture Server; do GOQUEUE_RECORD_CONTRACTS=1 .ci/quiet "record contracts ($$suite)" $(TEST) tests/GoQueue.$$suite.Tests --filter Kind=Contract; done
 
 lint: check-format ## the format check and all analyzers, with warnings as errors
-	@.ci/quiet "analyzers (warnings are errors)" dotnet build $(SLN) -c Release --artifacts-path .lint -p:WithConsole=false
+	@.ci/quiet "analyzers (warnings are errors)" dotnet build $(SLN) -c Release
 
 judges: build ## some acceptance tests by name: `make judges JUDGES="rest metrics"`
 	@tests/judges/run $(JUDGES)
@@ -161,5 +161,5 @@ ci: ## exactly what CI runs: lint, test, acceptance
 	@.ci/run
 
 clean: ## remove build output and scratch data (never ./data)
-	@rm -rf bin dist console/dist .judges .lint .bench .demo .chaos .upgrade TestResults BenchmarkDotNet.Artifacts
+	@rm -rf bin dist console/dist .judges .bench .demo .chaos .upgrade TestResults BenchmarkDotNet.Artifacts
 	@find src tests chaos console -type d \( -name bin -o -name obj -o -name node_modules -o -name TestResults \) -prune -exec rm -rf {} +
