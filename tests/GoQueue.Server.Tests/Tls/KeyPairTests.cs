@@ -72,7 +72,7 @@ public sealed class KeyPairTests : IDisposable
         Assert.Contains("does not match the certificate", Refusal(() => KeyPair.Read(shown, StoredFile.Read(other))), StringComparison.Ordinal);
         Assert.Contains("contains no private key", Refusal(() => KeyPair.Read(shown)), StringComparison.Ordinal);
         Assert.Contains("contains no certificate", Refusal(() => KeyPair.Read(StoredFile.Read(key), shown)), StringComparison.Ordinal);
-        Assert.Contains("damaged", Refusal(() => KeyPair.Read(shown, StoredFile.Read(Save("cut.key", File.ReadAllBytes(key)[..80])))), StringComparison.Ordinal);
+        Assert.Contains("is corrupt", Refusal(() => KeyPair.Read(shown, StoredFile.Read(Save("cut.key", File.ReadAllBytes(key)[..80])))), StringComparison.Ordinal);
         Assert.Contains("contains no certificate", Refusal(() => KeyPair.Read(StoredFile.Read(Save("empty.pem", [])))), StringComparison.Ordinal);
         Assert.Contains("is a directory", Refusal(() => StoredFile.Read(folder.Path)), StringComparison.Ordinal);
         Assert.Contains("does not exist", Refusal(() => StoredFile.Read(Path.Combine(folder.Path, "none"))), StringComparison.Ordinal);
