@@ -59,7 +59,7 @@ public sealed class RestartTests
         string segment = Entries(log.Disk).List().First(entry => entry.Name.EndsWith(".log", StringComparison.Ordinal)).Name;
         Flip(Entries(log.Disk), segment, position: 4096 + 150);
 
-        AssertUnusable(log.Disk, "damaged");
+        AssertUnusable(log.Disk, "corrupt");
     }
 
     /// <summary>The log of another node, or a partition's, in the place of this one's: sound bytes, but not what this member promised.</summary>
@@ -85,7 +85,7 @@ public sealed class RestartTests
             to.Flush();
         }
 
-        AssertUnusable(log.Disk, "damaged");
+        AssertUnusable(log.Disk, "corrupt");
     }
 
     [Fact]
