@@ -20,6 +20,9 @@ internal sealed class ConsumerRooms(IPartitionRoutes routes, IMetadataLog metada
     /// <summary>How long the last numbers are kept, for leaders that do not answer.</summary>
     private static readonly TimeSpan Kept = TimeSpan.FromSeconds(30);
 
+    /// <summary>How long a poll waits for a leader that recently failed to respond.</summary>
+    private static readonly TimeSpan ShortTimeout = TimeSpan.FromMilliseconds(50);
+
     private readonly TroubledPartitions silent = new(time);
     private readonly Dictionary<(GroupId Group, string Consumer), ConsumerRoom> rooms = []; // under itself
     private (long Version, ClusterLeader[] Leaders) known = (-1, []); // under the rooms
@@ -52,26 +55,45 @@ internal sealed class ConsumerRooms(IPartitionRoutes routes, IMetadataLog metada
         return room;
     }
 
-    /// <summary>Without an answer the last number holds. A node of an older version has none: it keeps to the limit in each of its partitions.</summary>
+    /// <summary>
+    /// Updates the count of one leader. Without a response, the last known count stays. A leader that failed recently may be reachable
+    /// again and may have leased messages through another node, so the poll still queries it, with a short timeout.
+    /// </summary>
     private async Task AskAsync(ConsumerRoom room, ClusterLeader leader, PartitionOperation question)
     {
-        if (silent.Contains(leader.Partition))
+        long before = room.GotFrom(leader.Node);
+        Task<int?> counting = CountAsync(leader, question);
+        int? count;
+        try
         {
-            room.NotTold(leader.Node);
-            return;
+            count = await (silent.Contains(leader.Partition) ? counting.WithinAsync(ShortTimeout, time, CancellationToken.None) : counting);
+        }
+        catch (TimeoutException)
+        {
+            count = null;
         }
 
-        long before = room.GotFrom(leader.Node);
-        using OperationReply reply = await routes.OperateAsync(leader.Partition, question, CancellationToken.None);
-        if (reply.Error.Code is ErrorCode.None or ErrorCode.MalformedRequest)
+        if (count is { } messages)
         {
-            room.Told(leader.Node, LeasedQuestion.ReadReply(reply.Body.Span) ?? 0, before);
+            room.Told(leader.Node, messages, before);
         }
         else
         {
-            silent.Add(leader.Partition);
             room.NotTold(leader.Node);
         }
+    }
+
+    /// <summary>Returns null if the leader does not respond. An older node has no count: it applies the limit per partition.</summary>
+    private async Task<int?> CountAsync(ClusterLeader leader, PartitionOperation question)
+    {
+        using OperationReply reply = await routes.OperateAsync(leader.Partition, question, CancellationToken.None);
+        if (reply.Error.Code is ErrorCode.None or ErrorCode.MalformedRequest)
+        {
+            return LeasedQuestion.ReadReply(reply.Body.Span) ?? 0;
+        }
+
+        silent.Add(leader.Partition);
+        return null;
     }
 
     private ClusterLeader[] FindLeaders()

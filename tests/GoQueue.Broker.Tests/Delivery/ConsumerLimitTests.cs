@@ -1,3 +1,5 @@
+using GoQueue.Broker.Delivery;
+using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Requests;
 using GoQueue.Broker.Requests.Groups;
 using GoQueue.Broker.Tests.Fixtures;
@@ -5,6 +7,7 @@ using GoQueue.Core;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Topics;
 using GoQueue.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace GoQueue.Broker.Tests.Delivery;
 
@@ -82,6 +85,29 @@ public sealed class ConsumerLimitTests
         Assert.False(waiting.IsCompleted);
         await new Worker(cluster["n3"].Broker.Groups, "billing", "orders").AckAsync(held[^1]);
         Assert.Single(await waiting.WaitAsync(TimeSpan.FromSeconds(30)));
+    }
+
+    [Fact]
+    public async Task Q4_a_leader_that_is_reachable_again_counts_towards_the_limit_immediately()
+    {
+        await using TestCluster cluster = await StartAsync();
+        FakeTimeProvider time = new();
+        ScriptedLeaseCounts leaders = new();
+        ConsumerRooms limits = new(leaders, cluster.Metadata, time);
+        GroupId group = new(Guid.NewGuid());
+
+        leaders.Reply = Task.FromResult(OperationReply.Refused(ErrorCode.OutcomeUnknown, "no response"));
+        Assert.False((await limits.EnterAsync(group, "worker", 30))!.IsFull);
+
+        // Each of the three leaders has leased ten messages through another node.
+        leaders.Reply = Task.FromResult(LeasedQuestion.Reply(10));
+        Assert.True((await limits.EnterAsync(group, "worker", 30))!.IsFull);
+
+        // A leader that still does not respond delays the poll only briefly, and its last count stays.
+        leaders.Reply = new TaskCompletionSource<OperationReply>().Task;
+        Task<ConsumerRoom?> entering = limits.EnterAsync(group, "worker", 30).AsTask();
+        time.Advance(TimeSpan.FromMilliseconds(50));
+        Assert.True((await entering.WaitAsync(TimeSpan.FromSeconds(30)))!.IsFull);
     }
 
     private static readonly string[] Nodes = ["n1", "n2", "n3"];
