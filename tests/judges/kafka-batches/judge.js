@@ -96,7 +96,7 @@ async function theirs(folder, count) {
 }
 
 async function main() {
-  const build = spawnSync('dotnet', ['build', project, '-c', 'Release', '--nologo', '-v', 'q'], { encoding: 'utf8' })
+  const build = spawnSync('dotnet', ['build', project, '-c', 'Release', '--nologo', '-v', 'q', '-p:RunAnalyzers=false'], { encoding: 'utf8' })
   assert.equal(build.status, 0, build.stdout)
   const count = Number(process.env.COUNT ?? 90)
   await ours(path.join(scratch, 'ours'), count)
