@@ -259,16 +259,6 @@ public sealed class RoundTripTests(RunningBroker broker) : IClassFixture<Running
         return [.. outcome.Text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonDocument.Parse(line).RootElement)];
     }
 
-    private async Task EventuallyReadAsync(string topic, string expected)
-    {
-        for (int attempt = 0; ; attempt++)
-        {
-            string text = (await broker.RunAsync("consume", topic)).Text;
-            if (text == expected || attempt == 100)
-            {
-                Assert.Equal(expected, text);
-                return;
-            }
-        }
-    }
+    private Task EventuallyReadAsync(string topic, string expected) =>
+        Eventually.TrueAsync(async () => (await broker.RunAsync("consume", topic)).Text == expected, $"{topic} contains {expected}");
 }
