@@ -17,17 +17,17 @@ internal sealed class AuditLog : IAsyncDisposable
 
     private readonly AuditOptions options;
     private readonly TimeProvider time;
-    private readonly ILogger<AuditLog> log;
+    private readonly ILogger log;
     private readonly Channel<AuditEntry> entries = Channel.CreateBounded<AuditEntry>(new BoundedChannelOptions(MaxPending) { SingleReader = true });
     private readonly Dictionary<(string, string, string), (long Since, long Count)> alike = [];
     private readonly Lock gate = new();
     private readonly Task writing;
 
-    public AuditLog(AccessOptions access, TimeProvider time, ILogger<AuditLog> log)
+    public AuditLog(AccessOptions access, TimeProvider time, ILoggerFactory logging)
     {
         options = access.Audit;
         this.time = time;
-        this.log = log;
+        log = logging.CreateLogger("GoQueue.Server.Access.AuditLog");
         writing = IsOn ? Task.Run(WriteAsync) : Task.CompletedTask;
     }
 

@@ -6,7 +6,7 @@ namespace GoQueue.Server.Access;
 /// Keeps the issuer's signing keys current. One loop reads them at startup, periodically, and on request. Each key set replaces the
 /// previous one completely. If a read fails, the previous key set stays in use.
 /// </summary>
-internal sealed class IssuerKeys(TokenOptions options, TimeProvider time, ILogger<IssuerKeys> log) : BackgroundService
+internal sealed class IssuerKeys(TokenOptions options, TimeProvider time, ILoggerFactory logging) : BackgroundService
 {
     /// <summary>The rate limit: anyone can request a read by sending a token with an unknown key id.</summary>
     private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(1);
@@ -15,6 +15,8 @@ internal sealed class IssuerKeys(TokenOptions options, TimeProvider time, ILogge
 
     /// <summary>How long a request waits for a read.</summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(5);
+
+    private readonly ILogger log = logging.CreateLogger("GoQueue.Server.Access.IssuerKeys");
 
     private readonly SigningKeySource source = new(options);
     private readonly Channel<bool> requests = Channel.CreateBounded<bool>(1);

@@ -19,9 +19,11 @@ namespace GoQueue.Server.Grpc;
 /// What every call of the gRPC listener passes around the gRPC library: checks of the headers, the limits on waiting for the client, the end with the
 /// node, and the reason of failures that the library words itself.
 /// </summary>
-internal sealed class GrpcFrontDoor(GrpcLimits limits, NodeServing serving, AccessDoor access, QuotaGate quotas, CallWatchdog watchdog, NodeShortages shortages, CountRefusal count, IHostApplicationLifetime host, ILogger<GrpcFrontDoor> log)
+internal sealed class GrpcFrontDoor(GrpcLimits limits, NodeServing serving, AccessDoor access, QuotaGate quotas, CallWatchdog watchdog, NodeShortages shortages, CountRefusal count, IHostApplicationLifetime host, ILoggerFactory logging)
 {
     private static readonly string DeadlineExceeded = ((int)StatusCode.DeadlineExceeded).ToString();
+
+    private readonly ILogger log = logging.CreateLogger("GoQueue.Server.Grpc.GrpcFrontDoor");
 
     public async Task InvokeAsync(HttpContext http, RequestDelegate next)
     {

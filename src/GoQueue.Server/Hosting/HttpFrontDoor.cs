@@ -12,9 +12,11 @@ namespace GoQueue.Server.Hosting;
 /// What every request of the HTTP listener passes: it is counted and timed, refused while the node cannot serve it, and whatever goes wrong on
 /// the way becomes one problem answer.
 /// </summary>
-internal sealed class HttpFrontDoor(NodeState node, ServerOptions options, HttpMetrics metrics, NodeShortages shortages, TimeProvider time, ILogger<HttpFrontDoor> log)
+internal sealed class HttpFrontDoor(NodeState node, ServerOptions options, HttpMetrics metrics, NodeShortages shortages, TimeProvider time, ILoggerFactory logging)
 {
     private const string UnmatchedRoute = "unmatched";
+
+    private readonly ILogger log = logging.CreateLogger("GoQueue.Server.Hosting.HttpFrontDoor");
 
     public async Task InvokeAsync(HttpContext context, RequestDelegate next)
     {

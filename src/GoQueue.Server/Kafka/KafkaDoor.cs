@@ -17,9 +17,12 @@ namespace GoQueue.Server.Kafka;
 /// <summary>Hands connections of the Kafka listener to the project that speaks its protocol, with the broker's operations and the checks that the other listeners have.</summary>
 internal sealed class KafkaDoor(
     KafkaPorts ports, AccessGate gate, AccessDoor access, CallerAuthentication authentication, CredentialCheck credentials,
-    QuotaGate quotas, ServerOptions options, IMeterFactory meters, TimeProvider time, ILogger<KafkaDoor> log)
+    QuotaGate quotas, ServerOptions options, IMeterFactory meters, TimeProvider time, ILoggerFactory logging)
 {
-    private readonly KafkaListener listener = new(ports, new KafkaLimits { RequestTimeout = options.Http.HeaderTimeout }, meters, time, log);
+    private const string LogCategory = "GoQueue.Server.Kafka.KafkaDoor";
+
+    private readonly ILogger log = logging.CreateLogger(LogCategory);
+    private readonly KafkaListener listener = new(ports, new KafkaLimits { RequestTimeout = options.Http.HeaderTimeout }, meters, time, logging.CreateLogger(LogCategory));
 
     public async Task ServeAsync(ConnectionContext connection)
     {

@@ -19,10 +19,10 @@ internal sealed class NodeSettings
     private MetadataImage? seen;
     private SettingsInForce now;
 
-    public NodeSettings(ServerOptions options, ILogger<NodeSettings> log)
+    public NodeSettings(ServerOptions options, ILoggerFactory logging)
     {
         this.options = options;
-        this.log = log;
+        log = logging.CreateLogger("GoQueue.Server.Settings.NodeSettings");
         now = new SettingsInForce(options.Given, new Dictionary<string, string>(StringComparer.Ordinal));
     }
 
