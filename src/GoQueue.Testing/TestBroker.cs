@@ -1,8 +1,9 @@
 using GoQueue.Client;
 using GoQueue.Core;
 using GoQueue.Server.Configuration;
-using GoQueue.Server.DataDirectory;
 using GoQueue.Server.Hosting;
+using GoQueue.Server.Hosting.DataDirectory;
+using GoQueue.Server.Runtime;
 
 namespace GoQueue.Testing;
 

@@ -60,7 +60,7 @@ public sealed class BannedSymbolTests
     [Fact]
     public void Keys_of_callers_are_compared_in_constant_time() => Assert.Contains(
         CompiledAssembly.OfProject("GoQueue.Server").Uses,
-        static use => use is { InType: "GoQueue.Server.Access.ApiKey", Member: "FixedTimeEquals" } && use.InMethod.Contains("Matches", StringComparison.Ordinal));
+        static use => use is { InType: "GoQueue.Server.Security.Authentication.ApiKey", Member: "FixedTimeEquals" } && use.InMethod.Contains("Matches", StringComparison.Ordinal));
 
     // The rules can fail:
 

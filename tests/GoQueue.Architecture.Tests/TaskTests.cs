@@ -11,7 +11,7 @@ public sealed class TaskTests
     [
         new(
             "GoQueue.Server",
-            "GoQueue.Server.Grpc.Publishing.PendingBatch",
+            "GoQueue.Server.Api.Publishing.Grpc.PendingBatch",
             ["M:System.Runtime.CompilerServices.ValueTaskAwaiter`1.GetResult"],
             "called by the awaiter when the answer is there: an await without a state machine for each batch"),
         new(

@@ -1,5 +1,5 @@
 using GoQueue.Metadata.Tenants;
-using GoQueue.Server.Access;
+using GoQueue.Server.Security.Authentication;
 
 namespace GoQueue.Server.Configuration;
 

@@ -1,5 +1,5 @@
 using System.Net;
-using GoQueue.Server.Peers.Authentication;
+using GoQueue.Server.Configuration.Credentials;
 
 namespace GoQueue.Server.Configuration;
 

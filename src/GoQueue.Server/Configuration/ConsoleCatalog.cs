@@ -1,5 +1,4 @@
 using System.Globalization;
-using GoQueue.Server.WebConsole;
 
 namespace GoQueue.Server.Configuration;
 

@@ -1,5 +1,3 @@
-using GoQueue.Server.WebConsole;
-
 namespace GoQueue.Server.Configuration;
 
 /// <summary>The web console. What can be set may change while the node runs: read it at each use.</summary>

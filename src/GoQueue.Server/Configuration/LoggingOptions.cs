@@ -1,5 +1,3 @@
-using GoQueue.Server.Observability;
-
 namespace GoQueue.Server.Configuration;
 
 /// <summary>What is logged, and how.</summary>

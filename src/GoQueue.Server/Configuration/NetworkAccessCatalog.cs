@@ -1,5 +1,4 @@
-using GoQueue.Server.Hosting;
-using GoQueue.Server.Peers.Authentication;
+using GoQueue.Server.Configuration.Credentials;
 
 namespace GoQueue.Server.Configuration;
 

@@ -1,7 +1,6 @@
 using System.Net;
 using GoQueue.Metadata.Cluster;
 using GoQueue.Metadata.Quorum;
-using GoQueue.Server.Observability;
 
 namespace GoQueue.Server.Configuration;
 
@@ -77,7 +76,7 @@ internal static class OptionCatalog
         "Allows a non-loopback bind address without authentication (auth.enabled). Use it only behind a proxy or gateway that "
             + "authenticates clients.");
 
-    public static readonly Option<LogFormat> LogFormat = OptionKinds.Choice("log-format", Observability.LogFormat.Text,
+    public static readonly Option<LogFormat> LogFormat = OptionKinds.Choice("log-format", Configuration.LogFormat.Text,
         "Format of the log on standard error: text, or json (one object per line).");
 
     public static readonly Option<LogLevel> LogLevel = OptionKinds.Choice("log-level", Microsoft.Extensions.Logging.LogLevel.Information,

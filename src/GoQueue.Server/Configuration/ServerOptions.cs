@@ -1,16 +1,14 @@
 using GoQueue.Broker;
+using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Groups;
 using GoQueue.Broker.Replication;
 using GoQueue.Broker.Tracing;
 using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
-using GoQueue.Broker.Forwarding;
-using GoQueue.Broker.Groups;
 using GoQueue.Metadata.Quorum;
-using GoQueue.Server.Access;
-using GoQueue.Server.Grpc;
+using GoQueue.Server.Configuration.Credentials;
 using GoQueue.Server.Hosting;
-using GoQueue.Server.Peers.Authentication;
 
 namespace GoQueue.Server.Configuration;
 

@@ -1,6 +1,5 @@
 using GoQueue.Certificates;
-using GoQueue.Server.Peers;
-using GoQueue.Server.Tls;
+using GoQueue.Server.Configuration.Credentials;
 
 namespace GoQueue.Server.Configuration;
 

@@ -1,5 +1,4 @@
-using GoQueue.Server.Peers;
-using GoQueue.Server.Tls;
+using GoQueue.Server.Configuration.Credentials;
 
 namespace GoQueue.Server.Configuration;
 

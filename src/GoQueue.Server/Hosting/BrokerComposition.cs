@@ -7,17 +7,17 @@ using GoQueue.Consensus;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Core.Scheduling;
-using GoQueue.Server.Access;
-using GoQueue.Server.Administration;
+using GoQueue.Server.Api.Cluster;
+using GoQueue.Server.Api.DeadLetters;
+using GoQueue.Server.Api.Node;
+using GoQueue.Server.Api.Traces;
 using GoQueue.Server.Configuration;
-using GoQueue.Server.Connections;
-using GoQueue.Server.DataDirectory;
-using GoQueue.Server.Diagnostics;
-using GoQueue.Server.Formation;
-using GoQueue.Server.Health;
-using GoQueue.Server.Redrives;
-using GoQueue.Server.Settings;
-using GoQueue.Server.Tracing;
+using GoQueue.Server.Hosting.DataDirectory;
+using GoQueue.Server.Observability;
+using GoQueue.Server.Peers.Formation;
+using GoQueue.Server.Protocols.Connections;
+using GoQueue.Server.Runtime;
+using GoQueue.Server.Security.Audit;
 
 namespace GoQueue.Server.Hosting;
 

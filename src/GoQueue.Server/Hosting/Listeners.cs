@@ -1,10 +1,10 @@
 using System.Net.Security;
+using GoQueue.Server.Api.Node;
 using GoQueue.Server.Configuration;
-using GoQueue.Server.Connections;
-using GoQueue.Server.Health;
-using GoQueue.Server.Kafka;
-using GoQueue.Server.Settings;
-using GoQueue.Server.Tls;
+using GoQueue.Server.Configuration.Credentials;
+using GoQueue.Server.Protocols.Connections;
+using GoQueue.Server.Protocols.Kafka;
+using GoQueue.Server.Runtime;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 

@@ -1,15 +1,16 @@
 using System.Collections.Frozen;
 using GoQueue.Core;
-using GoQueue.Server.Access;
-using GoQueue.Server.Grpc;
-using GoQueue.Server.Health;
+using GoQueue.Server.Api.Node;
+using GoQueue.Server.Api.Schemas;
+using GoQueue.Server.Configuration;
 using GoQueue.Server.Observability.Metrics;
-using GoQueue.Server.Rest;
-using GoQueue.Server.Rest.Documentation;
-using GoQueue.Server.Rest.Schemas;
-using GoQueue.Server.Tenants;
-using GoQueue.Server.Tls;
-using GoQueue.Server.WebConsole;
+using GoQueue.Server.Protocols.Connections;
+using GoQueue.Server.Protocols.OpenApi;
+using GoQueue.Server.Protocols.Rest;
+using GoQueue.Server.Protocols.WebConsole;
+using GoQueue.Server.Runtime;
+using GoQueue.Server.Security;
+using GoQueue.Server.Security.Tenants;
 
 namespace GoQueue.Server.Hosting;
 

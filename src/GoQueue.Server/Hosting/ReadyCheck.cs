@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using GoQueue.Server.Configuration;
+using GoQueue.Server.Runtime;
 
 namespace GoQueue.Server.Hosting;
 

@@ -1,11 +1,12 @@
 using System.Net;
 using GoQueue.Broker.Requests;
 using GoQueue.Core;
-using GoQueue.Server.Access;
 using GoQueue.Server.Configuration;
-using GoQueue.Server.Diagnostics;
-using GoQueue.Server.Grpc.Services;
 using GoQueue.Server.Observability;
+using GoQueue.Server.Protocols.Grpc;
+using GoQueue.Server.Runtime;
+using GoQueue.Server.Security;
+using GoQueue.Server.Security.Authentication;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
@@ -116,7 +117,7 @@ internal sealed class ServerHost : IAsyncDisposable
         await app.StopAsync(patience.Token);
         if (patience.IsCancellationRequested)
         {
-            Log.DrainTimedOut(log, time.GetElapsedTime(began).TotalSeconds);
+            Observability.Log.DrainTimedOut(log, time.GetElapsedTime(began).TotalSeconds);
         }
 
         if (Interlocked.Exchange(ref broker, null) is { } running)

@@ -1,8 +1,8 @@
 using System.Reflection;
 using GoQueue.Server.Configuration;
-using GoQueue.Server.DataDirectory;
-using GoQueue.Server.Diagnostics;
+using GoQueue.Server.Hosting.DataDirectory;
 using GoQueue.Server.Observability;
+using GoQueue.Server.Runtime;
 using Microsoft.AspNetCore.Connections;
 
 namespace GoQueue.Server.Hosting;
@@ -85,7 +85,7 @@ internal static class ServerProcess
     {
         try
         {
-            await Console.Out.WriteLineAsync(Formation.MetadataConversion.Run(dataDirectory, engine));
+            await Console.Out.WriteLineAsync(MetadataConversion.Run(dataDirectory, engine));
             return ExitCodes.Stopped;
         }
         catch (StartRefusedException refusal)

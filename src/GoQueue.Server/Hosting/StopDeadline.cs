@@ -1,4 +1,5 @@
 using GoQueue.Server.Observability;
+using GoQueue.Server.Runtime;
 
 namespace GoQueue.Server.Hosting;
 

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using GoQueue.Server.Observability;
+using GoQueue.Server.Runtime;
 
 namespace GoQueue.Server.Hosting;
 

@@ -1,5 +1,4 @@
 using GoQueue.Server.Configuration;
-using GoQueue.Server.Diagnostics;
 using Serilog;
 using Serilog.Core;
 using Serilog.Events;

@@ -47,10 +47,4 @@ internal static partial class Log
 
     [LoggerMessage(1112, LogLevel.Error, "A handler of link state changes failed")]
     public static partial void ObserverFailed(ILogger log, Exception failure);
-
-    [LoggerMessage(1113, LogLevel.Information, "Reloaded {Count} cluster secret(s) from {File}")]
-    public static partial void SecretsReloaded(ILogger log, int count, string file);
-
-    [LoggerMessage(1114, LogLevel.Error, "peer-auth.secret-file cannot be used, and the node keeps its previous secrets: {Problem}")]
-    public static partial void SecretFileUnusable(ILogger log, string? problem);
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using GoQueue.Core;
+using GoQueue.Server.Configuration.Credentials;
 using GoQueue.Server.Peers.Authentication;
 
 namespace GoQueue.Server.Peers;

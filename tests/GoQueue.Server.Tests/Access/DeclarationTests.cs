@@ -1,6 +1,6 @@
 using GoQueue.Metadata.Access;
-using GoQueue.Server.Access;
-using GoQueue.Server.Rest.Documentation;
+using GoQueue.Server.Protocols.OpenApi;
+using GoQueue.Server.Security;
 using GoQueue.Server.Tests.Fixtures;
 using Grpc.AspNetCore.Server;
 using Microsoft.AspNetCore.Authorization;

@@ -3,7 +3,7 @@ using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Topics;
-using GoQueue.Server.Access;
+using GoQueue.Server.Security.Audit;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace GoQueue.Server.Tests.Access;

@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
-using GoQueue.Server.Access;
+using GoQueue.Server.Security.Authentication;
 
 namespace GoQueue.Server.Tests.Access;
 

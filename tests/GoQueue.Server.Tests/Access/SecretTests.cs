@@ -2,7 +2,7 @@ using System.Net;
 using GoQueue.Client;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
-using GoQueue.Server.Access;
+using GoQueue.Server.Security.Authentication;
 
 namespace GoQueue.Server.Tests.Access;
 

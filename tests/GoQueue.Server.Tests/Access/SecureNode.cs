@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
 using GoQueue.Client;
-using GoQueue.Server.Hosting;
+using GoQueue.Server.Runtime;
 using GoQueue.Server.Tests.Fixtures;
 using GoQueue.Testing;
 

@@ -4,7 +4,7 @@ using GoQueue.Broker.Requests.Transactions;
 using GoQueue.Kafka.Records;
 using GoQueue.Kafka.Transactions;
 using GoQueue.Metadata.Transactions;
-using GoQueue.Server.Hosting;
+using GoQueue.Server.Runtime;
 using GoQueue.Server.Tests.Access.Matrix;
 using GoQueue.Server.Tests.Kafka;
 using GoQueue.Testing;

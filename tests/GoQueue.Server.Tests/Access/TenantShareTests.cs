@@ -1,5 +1,5 @@
 using GoQueue.Broker.Quotas;
-using GoQueue.Server.Tenants;
+using GoQueue.Server.Security.Tenants;
 using GoQueue.Server.Tests.Fixtures;
 
 namespace GoQueue.Server.Tests.Access;

@@ -3,14 +3,14 @@ using System.Net;
 using System.Net.Sockets;
 using System.Reflection;
 using System.Text;
+using Google.Protobuf;
 using GoQueue.Client;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Records;
 using GoQueue.Kafka.Shares;
-using GoQueue.Server.Hosting;
+using GoQueue.Server.Runtime;
 using GoQueue.Server.Tests.Fixtures;
 using GoQueue.Server.Tests.Kafka;
-using Google.Protobuf;
 using Microsoft.Extensions.DependencyInjection;
 using V1 = GoQueue.Contracts.V1;
 

@@ -1,7 +1,7 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using GoQueue.Server.Access;
+using GoQueue.Server.Security;
 using GoQueue.Server.Tests.Fixtures;
 using GoQueue.Testing;
 using Microsoft.AspNetCore.Authorization;

@@ -2,7 +2,6 @@ using System.Net;
 using GoQueue.Broker;
 using GoQueue.Broker.Tracing;
 using GoQueue.Server.Configuration;
-using GoQueue.Server.Observability;
 using GoQueue.Server.Tests.Fixtures;
 using GoQueue.Testing;
 using Microsoft.Extensions.Logging;

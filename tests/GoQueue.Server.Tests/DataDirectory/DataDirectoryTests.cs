@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using GoQueue.Core;
-using GoQueue.Server.DataDirectory;
-using GoQueue.Server.Hosting;
+using GoQueue.Server.Hosting.DataDirectory;
+using GoQueue.Server.Runtime;
 using GoQueue.Storage.Directories;
 using GoQueue.Testing;
 

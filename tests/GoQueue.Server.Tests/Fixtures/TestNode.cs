@@ -1,8 +1,8 @@
 using GoQueue.Server.Configuration;
-using GoQueue.Server.DataDirectory;
 using GoQueue.Server.Hosting;
-using GoQueue.Server.Rest;
-using GoQueue.Server.Rest.Reading;
+using GoQueue.Server.Hosting.DataDirectory;
+using GoQueue.Server.Protocols.Rest;
+using GoQueue.Server.Runtime;
 using GoQueue.Storage.Directories;
 using GoQueue.Testing;
 using Microsoft.Extensions.DependencyInjection;

@@ -2,8 +2,8 @@ using GoQueue.Consensus;
 using GoQueue.Consensus.Formation;
 using GoQueue.Core;
 using GoQueue.Metadata.Quorum;
-using GoQueue.Server.Formation;
 using GoQueue.Server.Hosting;
+using GoQueue.Server.Runtime;
 using GoQueue.Storage.Directories;
 using GoQueue.Testing;
 

@@ -1,11 +1,11 @@
-using Microsoft.Extensions.Logging;
 using System.Text.Json;
 using GoQueue.Server.Configuration;
-using GoQueue.Server.DataDirectory;
-using GoQueue.Server.Formation;
 using GoQueue.Server.Hosting;
+using GoQueue.Server.Hosting.DataDirectory;
+using GoQueue.Server.Runtime;
 using GoQueue.Server.Tests.Fixtures;
 using GoQueue.Testing;
+using Microsoft.Extensions.Logging;
 
 namespace GoQueue.Server.Tests.Formation;
 

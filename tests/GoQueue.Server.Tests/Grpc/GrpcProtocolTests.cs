@@ -4,7 +4,7 @@ using System.Net.Http.Headers;
 using GoQueue.Contracts.Rpc;
 using GoQueue.Contracts.V1;
 using GoQueue.Core;
-using GoQueue.Server.Grpc;
+using GoQueue.Server.Configuration;
 using Grpc.Core;
 using ErrorCode = GoQueue.Core.ErrorCode;
 using Status = GoQueue.Contracts.Rpc.Status;

@@ -1,11 +1,11 @@
 using System.Buffers.Binary;
+using Google.Protobuf;
 using GoQueue.Broker.Requests;
 using GoQueue.Contracts.V1;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Topics;
-using GoQueue.Server.Grpc;
-using Google.Protobuf;
+using GoQueue.Server.Configuration;
 using Grpc.Core;
 using Acks = GoQueue.Contracts.V1.Acks;
 

@@ -1,10 +1,10 @@
 using System.Text;
+using Google.Protobuf;
 using GoQueue.Broker.Requests;
 using GoQueue.Contracts.V1;
 using GoQueue.Core;
 using GoQueue.Metadata.Topics;
-using GoQueue.Server.Grpc;
-using Google.Protobuf;
+using GoQueue.Server.Configuration;
 using Grpc.Core;
 using Acks = GoQueue.Contracts.V1.Acks;
 using FetchRequest = GoQueue.Contracts.V1.FetchRequest;

@@ -4,7 +4,6 @@ using GoQueue.Contracts.V1;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Topics;
-using GoQueue.Server.Grpc;
 using Grpc.Core;
 using FetchRequest = GoQueue.Contracts.V1.FetchRequest;
 

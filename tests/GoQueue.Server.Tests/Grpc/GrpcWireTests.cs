@@ -1,8 +1,8 @@
 using System.Buffers;
-using GoQueue.Contracts.V1;
-using GoQueue.Server.Grpc.Publishing;
-using GoQueue.Server.Grpc.Wire;
 using Google.Protobuf;
+using GoQueue.Contracts.V1;
+using GoQueue.Server.Api.Publishing.Grpc;
+using GoQueue.Server.Protocols.Grpc.Wire;
 
 namespace GoQueue.Server.Tests.Grpc;
 

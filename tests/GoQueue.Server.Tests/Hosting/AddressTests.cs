@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text.Json;
-using GoQueue.Server.Hosting;
+using GoQueue.Server.Runtime;
 using GoQueue.Server.Tests.Fixtures;
 
 namespace GoQueue.Server.Tests.Hosting;

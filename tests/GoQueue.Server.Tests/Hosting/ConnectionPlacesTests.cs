@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using GoQueue.Server.Configuration;
-using GoQueue.Server.Connections;
-using GoQueue.Server.Hosting;
+using GoQueue.Server.Protocols.Connections;
 using Microsoft.AspNetCore.Connections;
 
 namespace GoQueue.Server.Tests.Hosting;

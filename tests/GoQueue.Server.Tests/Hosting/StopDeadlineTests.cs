@@ -1,4 +1,5 @@
 using GoQueue.Server.Hosting;
+using GoQueue.Server.Runtime;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace GoQueue.Server.Tests.Hosting;

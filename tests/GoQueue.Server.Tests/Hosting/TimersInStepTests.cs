@@ -1,4 +1,4 @@
-using GoQueue.Server.Hosting;
+using GoQueue.Server.Runtime;
 
 namespace GoQueue.Server.Tests.Hosting;
 

@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using System.Reflection;
 using GoQueue.Core;
 using GoQueue.Kafka.Protocol;
+using KafkaApi = GoQueue.Kafka.Protocol.Api;
 
 namespace GoQueue.Server.Tests.Kafka;
 
@@ -11,14 +12,14 @@ public sealed class KafkaSchemaTests
 {
     private static readonly MethodInfo TripMethod = typeof(KafkaSchemaTests).GetMethod(nameof(TripAsync), BindingFlags.NonPublic | BindingFlags.Static)!;
 
-    public static TheoryData<string> Requests => [.. Api.All.Select(static api => api.Name)];
+    public static TheoryData<string> Requests => [.. KafkaApi.All.Select(static api => api.Name)];
 
     [Theory]
     [MemberData(nameof(Requests))]
     public async Task A_message_is_read_as_it_was_written(string name)
     {
-        Api api = Api.All.Single(one => one.Name == name);
-        foreach (Type type in typeof(Api).Assembly.GetTypes().Where(type => type.Name == name + "Request" || type.Name == name + "Response"))
+        KafkaApi api = KafkaApi.All.Single(one => one.Name == name);
+        foreach (Type type in typeof(KafkaApi).Assembly.GetTypes().Where(type => type.Name == name + "Request" || type.Name == name + "Response"))
         {
             for (short version = api.Oldest; version <= api.Newest; version++)
             {
@@ -28,7 +29,7 @@ public sealed class KafkaSchemaTests
         }
     }
 
-    private static async Task TripAsync<T>(T message, Api api, short version)
+    private static async Task TripAsync<T>(T message, KafkaApi api, short version)
         where T : IMessage<T>
     {
         byte[] written = await WriteAsync(message, api, version);
@@ -39,7 +40,7 @@ public sealed class KafkaSchemaTests
         }
     }
 
-    private static T Read<T>(byte[] bytes, Api api, short version)
+    private static T Read<T>(byte[] bytes, KafkaApi api, short version)
         where T : IMessage<T>
     {
         BodyReader from = new(new ReadOnlySequence<byte>(bytes), version, api.IsFlexible(version));
@@ -47,7 +48,7 @@ public sealed class KafkaSchemaTests
         return from.IsAtEnd ? message : throw new InvalidDataException($"{typeof(T).Name} {version} ends elsewhere");
     }
 
-    private static async Task<byte[]> WriteAsync<T>(T message, Api api, short version)
+    private static async Task<byte[]> WriteAsync<T>(T message, KafkaApi api, short version)
         where T : IMessage<T>
     {
         Pipe pipe = new(new PipeOptions(pauseWriterThreshold: 0));

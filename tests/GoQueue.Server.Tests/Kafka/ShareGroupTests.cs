@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using GoQueue.Server.Hosting;
+using GoQueue.Server.Runtime;
 using GoQueue.Server.Tests.Fixtures;
 using Microsoft.Extensions.DependencyInjection;
 

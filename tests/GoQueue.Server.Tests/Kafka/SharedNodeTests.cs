@@ -5,7 +5,7 @@ using GoQueue.Core.Records;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Records;
 using GoQueue.Metadata.Tenants;
-using GoQueue.Server.Tenants;
+using GoQueue.Server.Security.Tenants;
 using GoQueue.Server.Tests.Fixtures;
 using GoQueue.Testing;
 using Microsoft.Extensions.DependencyInjection;

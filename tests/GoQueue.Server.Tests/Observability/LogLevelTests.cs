@@ -1,5 +1,4 @@
 using GoQueue.Server.Configuration;
-using GoQueue.Server.Diagnostics;
 using GoQueue.Server.Observability;
 using Microsoft.Extensions.Logging;
 

@@ -3,6 +3,7 @@ using System.Text;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Server.Configuration;
+using GoQueue.Server.Configuration.Credentials;
 using GoQueue.Server.Peers;
 using GoQueue.Server.Peers.Authentication;
 using GoQueue.Server.Peers.Connections;

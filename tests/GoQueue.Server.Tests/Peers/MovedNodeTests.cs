@@ -1,7 +1,7 @@
 using GoQueue.Consensus.Formation;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
-using GoQueue.Server.Formation;
+using GoQueue.Server.Hosting;
 using GoQueue.Server.Peers;
 using GoQueue.Testing;
 

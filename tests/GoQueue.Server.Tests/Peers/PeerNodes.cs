@@ -1,6 +1,7 @@
 using System.Net;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
+using GoQueue.Server.Configuration.Credentials;
 using GoQueue.Server.Peers;
 using GoQueue.Server.Peers.Authentication;
 

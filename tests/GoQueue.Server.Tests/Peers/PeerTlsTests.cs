@@ -5,8 +5,8 @@ using System.Security.Cryptography.X509Certificates;
 using GoQueue.Certificates;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
+using GoQueue.Server.Configuration.Credentials;
 using GoQueue.Server.Peers;
-using GoQueue.Server.Tls;
 using GoQueue.Testing;
 
 namespace GoQueue.Server.Tests.Peers;

@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Net.Sockets;
 using System.Text.Json;
-using GoQueue.Server.Hosting;
+using GoQueue.Server.Runtime;
 using GoQueue.Testing;
 
 namespace GoQueue.Server.Tests.Processes;

@@ -2,8 +2,8 @@ using System.Buffers;
 using System.Text.Json;
 using GoQueue.Core;
 using GoQueue.Core.Records;
-using GoQueue.Server.Rest;
-using GoQueue.Server.Rest.Reading;
+using GoQueue.Server.Api.Reading.Rest;
+using GoQueue.Server.Protocols.Rest;
 
 namespace GoQueue.Server.Tests.Rest;
 

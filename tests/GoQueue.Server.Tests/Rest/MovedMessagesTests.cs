@@ -4,7 +4,8 @@ using GoQueue.Broker.Requests;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Topics;
-using GoQueue.Server.Hosting;
+using GoQueue.Server.Protocols.Routing;
+using GoQueue.Server.Runtime;
 using GoQueue.Server.Tests.Fixtures;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -1,7 +1,7 @@
 using GoQueue.Core;
 using GoQueue.Metadata.Settings;
+using GoQueue.Server.Api.Node;
 using GoQueue.Server.Configuration;
-using GoQueue.Server.Settings;
 
 namespace GoQueue.Server.Tests.Settings;
 

@@ -8,9 +8,9 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using GoQueue.Certificates;
 using GoQueue.Server.Configuration;
+using GoQueue.Server.Configuration.Credentials;
 using GoQueue.Server.Tests.Fixtures;
 using GoQueue.Server.Tests.Peers;
-using GoQueue.Server.Tls;
 using GoQueue.Testing;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -1,3 +1,5 @@
+using GoQueue.Server.Configuration.Credentials;
+
 namespace GoQueue.Server.Peers.Authentication;
 
 /// <summary>Decides which peer connections this node keeps, in both directions (docs/adr/0056). Safe for concurrent use.</summary>

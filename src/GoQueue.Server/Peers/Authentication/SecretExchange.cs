@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using GoQueue.Server.Configuration.Credentials;
 using GoQueue.Server.Peers.Connections;
 using GoQueue.Server.Peers.Protocol;
 

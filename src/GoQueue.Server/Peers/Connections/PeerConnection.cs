@@ -1,7 +1,7 @@
 using System.Buffers;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
-using GoQueue.Server.Peers.Authentication;
+using GoQueue.Server.Configuration.Credentials;
 using GoQueue.Server.Peers.Protocol;
 
 namespace GoQueue.Server.Peers.Connections;

@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
+using GoQueue.Server.Configuration.Credentials;
 using GoQueue.Server.Peers.Authentication;
 using GoQueue.Server.Peers.Connections;
 using GoQueue.Server.Peers.Protocol;

@@ -1,9 +1,10 @@
 using System.Net;
 using System.Security.Authentication;
-using GoQueue.Server.Hosting;
+using GoQueue.Server.Configuration.Credentials;
 using GoQueue.Server.Peers.Authentication;
 using GoQueue.Server.Peers.Connections;
 using GoQueue.Server.Peers.Protocol;
+using GoQueue.Server.Runtime;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Options;

@@ -4,6 +4,7 @@ using GoQueue.Server.Tests.Kafka;
 using Grpc.AspNetCore.Server;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
+using KafkaApi = GoQueue.Kafka.Protocol.Api;
 
 namespace GoQueue.Server.Tests.Access.Matrix;
 
@@ -30,7 +31,7 @@ public sealed class AccessMatrixTests(TenantCluster cluster) : IClassFixture<Ten
             select $"{method} {endpoint.RoutePattern.RawText}";
         string[] served =
         [
-            .. routes, .. GrpcRequest.Methods(Node).Select(static method => method.FullName), .. Api.All.Select(static api => api.Name),
+            .. routes, .. GrpcRequest.Methods(Node).Select(static method => method.FullName), .. KafkaApi.All.Select(static api => api.Name),
         ];
         string[] listed = [.. All.Select(static call => call.Name)];
 

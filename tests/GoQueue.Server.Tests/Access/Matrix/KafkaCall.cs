@@ -4,11 +4,12 @@ using System.Text;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Serving;
 using GoQueue.Server.Tests.Kafka;
+using KafkaApi = GoQueue.Kafka.Protocol.Api;
 
 namespace GoQueue.Server.Tests.Access.Matrix;
 
 /// <summary>A Kafka request. Without a key it is sent without a SASL login.</summary>
-internal sealed record KafkaCall(Api Api, short Version, Action<Answer> Write, Func<byte[], short, object> Read) : Request
+internal sealed record KafkaCall(KafkaApi Api, short Version, Action<Answer> Write, Func<byte[], short, object> Read) : Request
 {
     /// <summary>Is sent first on the same connection; its response is ignored.</summary>
     public KafkaCall? After { get; init; }
@@ -18,7 +19,7 @@ internal sealed record KafkaCall(Api Api, short Version, Action<Answer> Write, F
         where TRequest : IMessage<TRequest>
         where TResponse : IMessage<TResponse>
     {
-        Api api = Api.All.Single(static api => $"{api.Key}Request" == typeof(TRequest).Name);
+        KafkaApi api = KafkaApi.All.Single(static api => $"{api.Key}Request" == typeof(TRequest).Name);
         return new KafkaCall(api, version ?? api.Newest, request.Write, (bytes, known) =>
         {
             BodyReader from = new(new ReadOnlySequence<byte>(bytes), known, api.IsFlexible(known));

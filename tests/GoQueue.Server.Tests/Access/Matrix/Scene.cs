@@ -5,7 +5,7 @@ using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Schemas;
 using GoQueue.Metadata.Topics;
 using GoQueue.Metadata.Transactions;
-using GoQueue.Server.Hosting;
+using GoQueue.Server.Runtime;
 using GoQueue.Testing;
 using Microsoft.Extensions.DependencyInjection;
 

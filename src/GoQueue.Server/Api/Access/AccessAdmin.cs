@@ -1,0 +1,138 @@
+using GoQueue.Broker.Requests;
+using GoQueue.Core;
+using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Commands;
+using GoQueue.Metadata.Planning;
+using GoQueue.Metadata.Tenants;
+using GoQueue.Server.Api.Plans;
+using GoQueue.Server.Runtime;
+using GoQueue.Server.Security;
+using GoQueue.Server.Security.Authentication;
+using V1 = GoQueue.Contracts.V1;
+
+namespace GoQueue.Server.Api.Access;
+
+/// <summary>Keys and rules for admins, in the messages of the protocol; for REST and gRPC alike. Codes: InvalidArgument, PreconditionFailed, and those of the metadata log.</summary>
+internal sealed class AccessAdmin(BrokerPorts broker, ActPlans plans, AccessGate gate, TimeProvider time)
+{
+    private const long DefaultOverlapMillis = 24 * 3600 * 1000L;
+    private const long LongestMillis = 100L * 365 * 24 * 3600 * 1000;
+
+    public async ValueTask<Result<V1.CreateKeyResponse>> CreateKeyAsync(V1.CreateKeyRequest request, CancellationToken cancellationToken)
+    {
+        if (request.HasLifetimeMs && request.LifetimeMs is < 1000 or > LongestMillis)
+        {
+            return new Error(ErrorCode.InvalidArgument, $"the key lifetime must be 1 s to 100 years, but is {request.LifetimeMs} ms");
+        }
+
+        if (request is { HasCertificate: true, Certificate: "" })
+        {
+            return new Error(ErrorCode.InvalidArgument, "the certificate's common name must not be empty");
+        }
+
+        UnixMillis now = UnixMillis.From(time);
+        ApiKey key = ApiKey.Draw();
+        AccessKey stored = key.ToStored(request.User, request.Roles, request.HasTenant ? request.Tenant : TenantName.Default, now, request.HasLifetimeMs ? new UnixMillis(now.Value + request.LifetimeMs) : UnixMillis.None) with { Certificate = request.Certificate };
+        return (await ChangeAsync(false, cancellationToken, new AccessChange.AddKey(stored))).TryGet(out _, out Error error)
+            ? new V1.CreateKeyResponse { Key = AccessMapping.ToWire(stored), Secret = request.HasCertificate ? string.Empty : key.Reveal() }
+            : error;
+    }
+
+    public V1.ListKeysResponse ListKeys() => new() { Keys = { broker.Image.Access.Keys.Select(AccessMapping.ToWire) } };
+
+    public async ValueTask<Result<V1.RotateKeyResponse>> RotateKeyAsync(V1.RotateKeyRequest request, CancellationToken cancellationToken)
+    {
+        long overlap = request.HasOverlapMs ? request.OverlapMs : DefaultOverlapMillis;
+        if (overlap is < 0 or > LongestMillis)
+        {
+            return new Error(ErrorCode.InvalidArgument, $"the overlap must be 0 to 100 years, but is {overlap} ms");
+        }
+
+        if (!broker.Image.Access.TryGetKey(request.Id, out AccessKey? old))
+        {
+            return new Error(ErrorCode.InvalidArgument, $"key {request.Id} does not exist; list the keys with `goqueue key list`");
+        }
+
+        if (old.Certificate.Length > 0)
+        {
+            return new Error(ErrorCode.InvalidArgument, $"key {old.Id} has no secret to rotate; renew the certificate of {old.Certificate} instead");
+        }
+
+        // The new one lives as long as the old one was to.
+        UnixMillis now = UnixMillis.From(time);
+        UnixMillis expires = old.Expires.IsNone ? UnixMillis.None : new UnixMillis(now.Value + (old.Expires.Value - old.Created.Value));
+        ApiKey key = ApiKey.Draw();
+        AccessKey stored = key.ToStored(old.User, old.Roles, old.Tenant, now, expires);
+        Result<V1.Plan?> ran = await ActPlans.RunAsync(
+            request,
+            () => new(LookAtRotation(old, overlap)),
+            async () => (await ChangeAsync(false, cancellationToken, new AccessChange.AddKey(stored), new AccessChange.ExpireKey(old.Id, new UnixMillis(now.Value + overlap)))).Error);
+        return !ran.TryGet(out V1.Plan? plan, out Error error) ? error
+            : plan is not null ? new V1.RotateKeyResponse { Plan = plan }
+            : new V1.RotateKeyResponse { Key = AccessMapping.ToWire(stored), Secret = key.Reveal() };
+    }
+
+    public async ValueTask<Result<V1.RevokeKeyResponse>> RevokeKeyAsync(V1.RevokeKeyRequest request, CancellationToken cancellationToken) =>
+        (await ChangeAsync(request, request.Force, cancellationToken, new AccessChange.RemoveKey(request.Id))).TryGet(out Planned<AccessRegistry> ran, out Error error) ? new V1.RevokeKeyResponse { Plan = ran.Plan } : error;
+
+    public async ValueTask<Result<V1.AddRulesResponse>> AddRulesAsync(V1.AddRulesRequest request, CancellationToken cancellationToken)
+    {
+        List<AccessRule> rules = [];
+        foreach (V1.AccessRule wire in request.Rules)
+        {
+            if (!AccessMapping.FromWire(wire).TryGet(out AccessRule? rule, out Error wrong))
+            {
+                return wrong;
+            }
+
+            rules.Add(rule);
+        }
+
+        return (await ChangeAsync(request, false, cancellationToken, [.. rules.Select(static rule => new AccessChange.AddRule(rule))])).TryGet(out Planned<AccessRegistry> ran, out Error error)
+            ? new V1.AddRulesResponse { Plan = ran.Plan, Rules = { (ran.Answer?.Rules ?? []).Where(rule => rules.Contains(rule with { Id = 0 })).Select(AccessMapping.ToWire) } }
+            : error;
+    }
+
+    public V1.ListRulesResponse ListRules() => new() { Rules = { broker.Image.Access.Rules.Select(AccessMapping.ToWire) } };
+
+    public async ValueTask<Result<V1.RemoveRuleResponse>> RemoveRuleAsync(V1.RemoveRuleRequest request, CancellationToken cancellationToken) =>
+        (await ChangeAsync(request, request.Force, cancellationToken, new AccessChange.RemoveRule(request.Id))).TryGet(out Planned<AccessRegistry> ran, out Error error) ? new V1.RemoveRuleResponse { Plan = ran.Plan } : error;
+
+    /// <summary>By the rules alone, also while authentication is off.</summary>
+    public Result<V1.TestRulesResponse> Test(V1.TestRulesRequest request)
+    {
+        if (!AccessMapping.ActionsOf([request.Action]).TryGet(out AccessActions action, out Error error) || !AccessMapping.KindOf(request.Resource).TryGet(out ResourceKind kind, out error))
+        {
+            return error;
+        }
+
+        if (action == AccessActions.All || kind == ResourceKind.Any)
+        {
+            return new Error(ErrorCode.InvalidArgument, "an ACL test needs exactly one action and one resource type");
+        }
+
+        AccessDecision decision = gate.Policy.Decide(request.User, request.Roles, request.HasTenant ? request.Tenant : TenantName.Default, action, kind, request.Name);
+        V1.TestRulesResponse response = new() { Allowed = decision.IsAllowed, Reason = decision.ToString() };
+        if (decision.Rule is { } rule)
+        {
+            response.Rule = AccessMapping.ToWire(rule);
+        }
+
+        return response;
+    }
+
+    /// <summary>Without the time of day and the new id, which every look would have others of.</summary>
+    private static Result<IReadOnlyList<PlannedChange>> LookAtRotation(AccessKey old, long overlap) => (PlannedChange[])
+    [
+        new PlannedChange($"key {old.Id} of {old.User}", old.Expires.IsNone ? "valid" : $"valid until {DateTimeOffset.FromUnixTimeMilliseconds(old.Expires.Value):u}", overlap == 0 ? "expires immediately" : $"expires after {TimeSpan.FromMilliseconds(overlap)}"),
+        new PlannedChange($"new key of {old.User}", null, old.Roles.Count == 0 ? "no role" : string.Join(", ", old.Roles)),
+    ];
+
+    private ValueTask<Result<Planned<AccessRegistry>>> ChangeAsync(V1.IPlannedRequest request, bool mayLeaveNoAdmin, CancellationToken cancellationToken, params AccessChange[] changes) =>
+        plans.RunAsync(request, acts => acts.Cluster.AlterAccessAsync(new AlterAccessCommand(changes, mayLeaveNoAdmin), cancellationToken), cancellationToken);
+
+    private async ValueTask<Result<AccessRegistry>> ChangeAsync(bool mayLeaveNoAdmin, CancellationToken cancellationToken, params AccessChange[] changes) =>
+        broker.IfOpen?.Cluster is { } cluster
+            ? await cluster.AlterAccessAsync(new AlterAccessCommand(changes, mayLeaveNoAdmin), cancellationToken)
+            : new Error(ErrorCode.MetadataUnavailable, "this node has not joined a cluster yet; retry later");
+}

@@ -1,0 +1,64 @@
+using System.ComponentModel;
+using System.Text.Json;
+using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Tenants;
+using GoQueue.Server.Configuration;
+using GoQueue.Server.Hosting;
+using GoQueue.Server.Protocols.Rest;
+using GoQueue.Server.Protocols.Rest.Json;
+using GoQueue.Server.Security;
+
+namespace GoQueue.Server.Api.Access;
+
+/// <summary><c>GET /v1/session</c>: who the caller is and what it may do, so that a page offers nothing else.</summary>
+internal sealed class SessionEndpoint(AccessGate gate, ServerOptions options)
+{
+    public Task HandleAsync(HttpContext context)
+    {
+        Caller caller = context.Caller();
+        SessionAnswer answer = new()
+        {
+            Node = options.NodeId.Value,
+            Version = ServerProcess.ProductVersion,
+            Authentication = gate.IsOn,
+            User = caller.User.Length == 0 ? null : caller.User,
+            Tenant = caller.Tenant == TenantName.Default ? null : caller.Tenant,
+            Roles = caller.Roles,
+            Admin = !gate.IsOn || gate.Policy.IsAdmin(caller.User, caller.Roles, caller.Tenant),
+            Cluster = [.. new[] { AccessActions.Describe, AccessActions.Alter }.Where(action => gate.Decide(caller, action, ResourceKind.Cluster, string.Empty).IsAllowed).Select(AccessRule.NameOf)],
+            Console = EnumText.Of(options.Console.Mode),
+        };
+        context.Response.Headers.CacheControl = "no-store";
+        return JsonReply.SendAsync(context, StatusCodes.Status200OK, answer, static (json, in given) => JsonSerializer.Serialize(json, given, RestJson.Strict.SessionAnswer));
+    }
+}
+
+/// <summary>Answer of GET /v1/session.</summary>
+internal sealed record SessionAnswer
+{
+    [Description("The responding node.")]
+    public required string Node { get; init; }
+
+    public required string Version { get; init; }
+
+    [Description("True if authentication is enabled; otherwise every caller has all permissions.")]
+    public required bool Authentication { get; init; }
+
+    [Description("Absent if authentication is disabled.")]
+    public string? User { get; init; }
+
+    [Description("Absent for the default tenant.")]
+    public string? Tenant { get; init; }
+
+    [Description("True if the caller has the admin role.")]
+    public required bool Admin { get; init; }
+
+    [Description("Roles that the credential grants.")]
+    public required IReadOnlyList<string> Roles { get; init; }
+
+    [Description("The caller's cluster permissions: describe, alter.")]
+    public required IReadOnlyList<string> Cluster { get; init; }
+
+    [Description("Console mode: read, write or off.")]
+    public required string Console { get; init; }
+}

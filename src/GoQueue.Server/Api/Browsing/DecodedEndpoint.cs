@@ -1,0 +1,113 @@
+using System.Buffers.Text;
+using System.ComponentModel;
+using System.Globalization;
+using System.Text.Json;
+using GoQueue.Broker.Requests;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Schemas;
+using GoQueue.Metadata.Topics;
+using GoQueue.Server.Protocols.Rest;
+using GoQueue.Server.Runtime;
+
+namespace GoQueue.Server.Api.Browsing;
+
+/// <summary><c>GET .../messages/{offset}/decoded</c>: a value in Avro, Protobuf or JSON as its schema reads it.</summary>
+internal sealed class DecodedEndpoint(RestContext rest, BrokerPorts broker)
+{
+    /// <summary>A zero and the id of the schema, as serialisers of schema registries begin a value.</summary>
+    private const int FrameLength = 5;
+
+    private static readonly string[] Known = ["valueLimit"];
+
+    public async Task HandleAsync(HttpContext context)
+    {
+        if (!rest.PartitionOf(context).TryGet(out (TopicImage Topic, TopicPartition Partition) target, out Error error))
+        {
+            await Problem.WriteAsync(context, error);
+            return;
+        }
+
+        if (!long.TryParse((string?)context.Request.RouteValues["offset"], NumberStyles.None, CultureInfo.InvariantCulture, out long offset))
+        {
+            await Problem.WriteAsync(context, ErrorCode.InvalidArgument, "the offset in the path must be an integer of 0 or more");
+            return;
+        }
+
+        QueryReader query = new(context.Request.Query, Known);
+        int limit = query.Number("valueLimit", int.MaxValue, 1, int.MaxValue);
+        if (query.Error is { } mistake)
+        {
+            await Problem.WriteAsync(context, mistake);
+            return;
+        }
+
+        using FetchResult read = await rest.Partitions.FetchAsync(new FetchRequest(target.Partition, new Offset(offset), 1, TimeSpan.Zero), context.RequestAborted);
+        if (!read.IsOk)
+        {
+            await Problem.WriteAsync(context, read.Error);
+            return;
+        }
+
+        if (!StoredRecord.TryLook(read, new Offset(offset), static (record, _) => Coded.Of(record), out Coded coded) || coded.Payload is null)
+        {
+            await Problem.WriteAsync(context, new Error(ErrorCode.UnknownSchema,
+                "there is no message with a schema id at this offset"), StatusCodes.Status404NotFound);
+            return;
+        }
+
+        if (!(await FindSchemaAsync(target.Topic, coded.Schema, context.RequestAborted)).TryGet(out SchemaImage? schema, out error)
+            || !broker.Schemas.Decode(schema, coded.Payload, coded.IsFramed).TryGet(out string? json, out error))
+        {
+            await Problem.WriteAsync(context, error);
+            return;
+        }
+
+        context.Response.Headers.CacheControl = "no-store";
+        int end = json.Length <= limit ? json.Length : char.IsHighSurrogate(json[limit - 1]) ? limit - 1 : limit;
+        DecodedAnswer answer = new() { SchemaId = schema.Id, SchemaType = schema.Type.ToString().ToUpperInvariant(), Json = json[..end], Truncated = end < json.Length };
+        await JsonReply.SendAsync(context, StatusCodes.Status200OK, answer, static (writer, in given) => JsonSerializer.Serialize(writer, given, RestJson.Strict.DecodedAnswer));
+    }
+
+    /// <summary>The publisher chooses the schema id of a message, so only schemas of the topic's tenant are used for decoding.</summary>
+    private async ValueTask<Result<SchemaImage>> FindSchemaAsync(TopicImage topic, int id, CancellationToken cancellationToken)
+    {
+        Result<SchemaImage> found = await broker.Schemas.FindAsync(id, cancellationToken);
+        MetadataImage image = broker.Image;
+        return found.IsOk && !image.Schemas.IsOwnedBy(id, image.Tenants.OwnerOf(topic.Name), image.Tenants)
+            ? new Error(ErrorCode.UnknownSchema, $"no schema has the id {id}")
+            : found;
+    }
+
+    /// <param name="Payload">Null when it names no schema.</param>
+    private readonly record struct Coded(int Schema, byte[]? Payload, bool IsFramed)
+    {
+        public static Coded Of(Record record)
+        {
+            if (record.Headers.TryGetLast("schema-id"u8, out RecordHeaderView header))
+            {
+                return Utf8Parser.TryParse(header.Value, out int named, out int length) && length == header.Value.Length ? new Coded(named, record.Value.ToArray(), false) : default;
+            }
+
+            return record.Value.Length >= FrameLength && record.Value[0] == 0
+                ? new Coded(System.Buffers.Binary.BinaryPrimitives.ReadInt32BigEndian(record.Value[1..]), record.Value[FrameLength..].ToArray(), true)
+                : default;
+        }
+    }
+}
+
+/// <summary>Answer of GET .../messages/{offset}/decoded.</summary>
+internal sealed record DecodedAnswer
+{
+    public required int SchemaId { get; init; }
+
+    [Description("AVRO, JSON or PROTOBUF.")]
+    public required string SchemaType { get; init; }
+
+    [Description("The value as a string of JSON, so that numbers are not rounded in transit.")]
+    public required string Json { get; init; }
+
+    [Description("True if the JSON is truncated to valueLimit characters.")]
+    public required bool Truncated { get; init; }
+}

@@ -1,0 +1,39 @@
+using GoQueue.Broker.Requests;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+using GoQueue.Metadata.Topics;
+using GoQueue.Server.Api.Reading.Grpc;
+using GoQueue.Server.Protocols.Grpc;
+using GoQueue.Server.Protocols.Grpc.Wire;
+using GoQueue.Server.Security.Tenants;
+using V1 = GoQueue.Contracts.V1;
+
+namespace GoQueue.Server.Api.Browsing;
+
+/// <summary><c>SearchMessages</c>: the search of the REST interface in messages of the protocol.</summary>
+internal sealed class MessageSearch(ITopicRequests topics, TopicBrowser browser, QuotaGate quotas)
+{
+    public async Task<V1.SearchMessagesResponse> AnswerAsync(HttpContext http, V1.SearchMessagesRequest request, CancellationToken cancellationToken)
+    {
+        TopicImage topic = topics.Describe(request.Topic).OrRefuse();
+        BrowseQuery query = BrowseQuery.Of(request).OrRefuse();
+        Browsed found = (await browser.BrowseAsync(topic, query, (int partition, in Record record, PriorityLane lane) => Write(partition, record, lane, query.ValueLimit), cancellationToken)).OrRefuse();
+        await quotas.HaveReadAsync(http, found.Page.Sum(static message => (long)message.Content.Length));
+        V1.SearchMessagesResponse answer = new() { Searched = found.Searched, Left = found.Left, Cursor = found.Cursor ?? string.Empty };
+        foreach (FoundMessage message in found.Page)
+        {
+            answer.MergeFrom(new Google.Protobuf.CodedInputStream(message.Content));
+        }
+
+        answer.Unread.AddRange(found.Unread.Select(unread => new V1.UnreadPartition { Partition = unread.Partition.Value, Detail = http.Shown(unread.Why).Detail }));
+        return answer;
+    }
+
+    /// <summary>As the first field of the answer.</summary>
+    private static byte[] Write(int partition, in Record record, PriorityLane lane, int valueLimit)
+    {
+        using MessageBuffer buffer = new();
+        MessageEncoder.Append(buffer, 1, record, lane, partition, valueLimit);
+        return buffer.Written.ToArray();
+    }
+}

@@ -1,0 +1,173 @@
+using System.ComponentModel;
+using System.Globalization;
+using System.Text.Json;
+using GoQueue.Broker.Requests;
+using GoQueue.Broker.Requests.Delayed;
+using GoQueue.Broker.Requests.Groups;
+using GoQueue.Broker.Requests.Tracing;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Topics;
+using GoQueue.Server.Protocols.Rest;
+using GoQueue.Server.Runtime;
+using GoQueue.Server.Security.Tenants;
+
+namespace GoQueue.Server.Api.Browsing;
+
+/// <summary><c>GET .../messages/{offset}/state</c>: where one message is now, in the log and for each group. What happened to it before is in its trace.</summary>
+internal sealed class StateEndpoint(RestContext rest, BrokerPorts broker)
+{
+    private const int MostGroups = 200;
+    private const int AtOnce = 16;
+    private const string Done = "done";
+
+    public async Task HandleAsync(HttpContext context)
+    {
+        if (!rest.PartitionOf(context).TryGet(out (TopicImage Topic, TopicPartition Partition) target, out Error error))
+        {
+            await Problem.WriteAsync(context, error);
+            return;
+        }
+
+        if (!long.TryParse((string?)context.Request.RouteValues["offset"], NumberStyles.None, CultureInfo.InvariantCulture, out long number) || number >= long.MaxValue / 4)
+        {
+            await Problem.WriteAsync(context, ErrorCode.InvalidArgument, "the offset in the path must be an integer of 0 or more");
+            return;
+        }
+
+        if (!(await LookAsync(target.Partition, new Offset(number), context.RequestAborted)).TryGet(out MessageStateAnswer? state, out error))
+        {
+            await Problem.WriteAsync(context, error);
+            return;
+        }
+
+        MessageStateAnswer answer = state with { Groups = await GroupsAsync(context, target.Partition, new Offset(number)) };
+        context.Response.Headers.CacheControl = "no-store";
+        await JsonReply.SendAsync(context, StatusCodes.Status200OK, answer, static (json, in given) => JsonSerializer.Serialize(json, given, RestJson.Strict.MessageStateAnswer));
+    }
+
+    private async ValueTask<Result<MessageStateAnswer>> LookAsync(TopicPartition partition, Offset offset, CancellationToken cancellationToken)
+    {
+        if (!(await rest.Partitions.OffsetsAsync(partition, cancellationToken)).TryGet(out PartitionOffsets range, out Error error))
+        {
+            return error;
+        }
+
+        MessageStateAnswer state = new() { State = "missing", LogStartOffset = range.LogStart.Value, HighWatermark = range.HighWatermark.Value, Groups = [] };
+        if (offset < range.LogStart)
+        {
+            return state with { State = "removed" };
+        }
+
+        if (offset >= range.LastStable)
+        {
+            return state with { State = offset < range.HighWatermark ? "undecided" : "beyond" };
+        }
+
+        if ((await broker.Delayed.GetAsync(partition, offset, cancellationToken)).TryGet(out WaitingMessage waiting, out _))
+        {
+            return state with { State = "scheduled", DeliverAt = waiting.DeliverAt.Value };
+        }
+
+        using FetchResult read = await rest.Partitions.FetchAsync(new FetchRequest(partition, offset, 1, TimeSpan.Zero), cancellationToken);
+        if (!read.IsOk)
+        {
+            return read.Error;
+        }
+
+        if (StoredRecord.TryLook(read, offset, (record, _) => RecordTtl.IsExpired(record, rest.Now) && RecordTtl.TryGet(record, out long life) ? record.Timestamp.Value + life : 0, out long expired))
+        {
+            return expired > 0 ? state with { State = "expired", ExpiredAt = expired } : state with { State = "readable" };
+        }
+
+        // Below the last stable offset, only messages of aborted transactions are kept from readers of committed ones.
+        using FetchResult all = await rest.Partitions.FetchAsync(new FetchRequest(partition, offset, 1, TimeSpan.Zero) { MayReadUncommitted = true }, cancellationToken);
+        return !all.IsOk ? all.Error : StoredRecord.TryLook(all, offset, static (_, _) => true, out _) ? state with { State = "aborted" } : state;
+    }
+
+    /// <summary>Of the groups that have read in this partition.</summary>
+    private async Task<IReadOnlyList<MessageInGroup>> GroupsAsync(HttpContext context, TopicPartition partition, Offset offset)
+    {
+        if (!(await broker.Groups.ListAsync(context.RequestAborted)).TryGet(out IReadOnlyList<GroupSummary>? all, out _))
+        {
+            return [];
+        }
+
+        GroupSummary[] shown = [.. all.Where(group => rest.Access.Shows(context, ResourceKind.Group, group.Group)).Take(MostGroups)];
+        MessageInGroup?[] found = new MessageInGroup?[shown.Length];
+        await Parallel.ForAsync(0, shown.Length, new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = context.RequestAborted }, async (i, token) =>
+            found[i] = (await broker.Groups.DescribeMessagesAsync(shown[i].Group, partition, offset, offset.Next, token)).TryGet(out GroupMessages? messages, out Error why)
+                ? messages.Start.IsNone ? null : StateOf(shown[i], messages, offset)
+                : why.Code == ErrorCode.UnknownGroup ? null : new MessageInGroup { Group = shown[i].Group, State = "unknown", Detail = context.Shown(why).Detail });
+        IReadOnlyList<SkippingReset> skips = found.Any(static state => state?.State == Done) ? await broker.Traces.FindSkipsAsync(partition, offset, context.RequestAborted) : [];
+        return [.. found.OfType<MessageInGroup>().Select(state => WithSkip(state, skips) with { Group = context.Shown(state.Group) })];
+    }
+
+    private static MessageInGroup WithSkip(MessageInGroup state, IReadOnlyList<SkippingReset> skips) =>
+        state.State == Done && skips.FirstOrDefault(skip => skip.Group == state.Group) is { } reset ? state with { SkippedAt = reset.Time.Value, SkippedBy = reset.By } : state;
+
+    private static MessageInGroup StateOf(GroupSummary group, GroupMessages messages, Offset offset)
+    {
+        MessageInGroup state = new() { Group = group.Group, State = "waiting", Paused = group.State == GroupState.Paused };
+        return messages.IsDone(offset) ? state with { State = Done }
+            : messages.InWork is [var lease, ..] ? state with { State = "in-work", Consumer = lease.Consumer, Attempt = lease.Attempt, LeaseMsLeft = lease.MillisLeft < 0 ? null : lease.MillisLeft }
+            : messages.ToRetry is [var failed, ..] ? state with { State = "retrying", Attempt = failed.Failures, RetryAt = failed.RetryAt.Value }
+            : state;
+    }
+}
+
+/// <summary>Answer of GET .../messages/{offset}/state.</summary>
+internal sealed record MessageStateAnswer
+{
+    [Description(
+        "readable; scheduled (pending until deliverAt); expired (at expiredAt); removed (by retention or compaction); beyond (the "
+        + "offset is not readable yet); undecided (after the start of an open transaction); aborted (part of an aborted transaction); "
+        + "missing (an internal record, or removed by compaction).")]
+    public required string State { get; init; }
+
+    public required long LogStartOffset { get; init; }
+
+    public required long HighWatermark { get; init; }
+
+    public long? DeliverAt { get; init; }
+
+    public long? ExpiredAt { get; init; }
+
+    [Description("Groups that have consumed from this partition.")]
+    public required IReadOnlyList<MessageInGroup> Groups { get; init; }
+}
+
+/// <summary>Where a message is for one group.</summary>
+internal sealed record MessageInGroup
+{
+    public required string Group { get; init; }
+
+    [Description(
+        "waiting, in-work (leased to consumer), retrying (failed; redelivered from retryAt), done (acknowledged, dead-lettered, or "
+        + "skipped by a reset), or unknown.")]
+    public required string State { get; init; }
+
+    [Description("True if the group is paused and receives no messages.")]
+    public bool Paused { get; init; }
+
+    public string? Consumer { get; init; }
+
+    [Description("Number of deliveries so far; for a message awaiting redelivery, the number of failures.")]
+    public int? Attempt { get; init; }
+
+    [Description("Absent if the lease lasts as long as the consumer owns the partition.")]
+    public long? LeaseMsLeft { get; init; }
+
+    public long? RetryAt { get; init; }
+
+    [Description(
+        "For state done: when an offset reset skipped the message, if a node still has a record of the reset. Milliseconds since 1970.")]
+    public long? SkippedAt { get; init; }
+
+    [Description("The user who requested that reset, or the client address if authentication is disabled.")]
+    public string? SkippedBy { get; init; }
+
+    [Description("The reason why the state is unknown.")]
+    public string? Detail { get; init; }
+}

@@ -1,0 +1,40 @@
+using GoQueue.Broker.Requests;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+
+namespace GoQueue.Server.Api.Browsing;
+
+/// <summary>Finds one record among stored batches.</summary>
+internal static class StoredRecord
+{
+    public delegate T Look<out T>(Record record, PriorityLane lane);
+
+    /// <summary>What <paramref name="look"/> says of the message at the offset; false when there is none, as in a gap or where the broker keeps its own records.</summary>
+    public static bool TryLook<T>(FetchResult read, Offset offset, Look<T> look, out T? found)
+    {
+        foreach (BufferSlice slice in read.Slices)
+        {
+            foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(slice.Span))
+            {
+                RecordBatchHeader header = new(batch);
+                if (header.IsControl || header.NextOffset <= offset)
+                {
+                    continue;
+                }
+
+                using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
+                foreach (Record record in reader)
+                {
+                    if (record.Offset == offset)
+                    {
+                        found = look(record, header.Lane);
+                        return true;
+                    }
+                }
+            }
+        }
+
+        found = default;
+        return false;
+    }
+}

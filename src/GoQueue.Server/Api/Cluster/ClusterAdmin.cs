@@ -1,0 +1,177 @@
+using GoQueue.Broker.Requests;
+using GoQueue.Core;
+using GoQueue.Metadata.Planning;
+using GoQueue.Metadata.Policy;
+using GoQueue.Metadata.Quorum;
+using GoQueue.Server.Api.Plans;
+using GoQueue.Server.Peers.Formation;
+using GoQueue.Server.Runtime;
+using V1 = GoQueue.Contracts.V1;
+
+namespace GoQueue.Server.Api.Cluster;
+
+/// <summary>
+/// Administration of the cluster in the messages of the protocol. gRPC and REST both call these methods, so there is one meaning and one shape of each
+/// operation; this class only translates between them and the broker's port.
+/// </summary>
+internal sealed partial class ClusterAdmin(
+    BrokerPorts broker, ActPlans plans, NodeShortages shortages, TroubleTimes times, NodeSurvey survey, PeerPortGuard peerPort)
+{
+    public Result<V1.GetClusterResponse> GetCluster(V1.GetClusterRequest request)
+    {
+        if (!Find(out IClusterRequests? cluster, out Error error))
+        {
+            return error;
+        }
+
+        ClusterInfo info = cluster.Info();
+        V1.GetClusterResponse response = new()
+        {
+            Node = info.Self.Value,
+            MetadataVersion = info.Version,
+            Brokers = info.BrokerCount,
+            Topics = info.TopicCount,
+            Partitions = info.PartitionCount,
+            Quorum = ClusterMapping.ToWire(info.Quorum, broker.Image),
+            FormatLevel = broker.Image.Level,
+        };
+        if (info.ClusterId is { } id)
+        {
+            response.ClusterId = id;
+        }
+
+        if (info.Controller is { } controller)
+        {
+            response.Controller = controller.Value;
+        }
+
+        return response;
+    }
+
+    /// <summary>Of the cluster, and of this node.</summary>
+    public async ValueTask<Result<V1.GetClusterHealthResponse>> GetHealthAsync(V1.GetClusterHealthRequest request, CancellationToken cancellationToken)
+    {
+        if (!Find(out IClusterRequests? cluster, out Error error))
+        {
+            return error;
+        }
+
+        ClusterHealth health = cluster.Health();
+        V1.GetClusterHealthResponse response = ClusterMapping.ToWire(health);
+        await times.FillAsync(cluster, health, response, cancellationToken);
+        response.Problems.AddRange(shortages.Problems());
+        response.Healthy &= response.Problems.Count == 0;
+        response.Problems.AddRange(peerPort.Warnings()); // not part of Healthy: a rolling upgrade waits for that flag
+        return response;
+    }
+
+    public async ValueTask<Result<V1.ListBrokersResponse>> ListBrokersAsync(V1.ListBrokersRequest request, CancellationToken cancellationToken)
+    {
+        if (!Find(out IClusterRequests? cluster, out Error error))
+        {
+            return error;
+        }
+
+        V1.ListBrokersResponse response = new();
+        response.Brokers.AddRange(cluster.Brokers().Select(ClusterMapping.ToWire));
+        await survey.CompleteAsync(response.Brokers, cancellationToken);
+        return response;
+    }
+
+    public Result<V1.ListEventsResponse> ListEvents(V1.ListEventsRequest request)
+    {
+        if (!Find(out IClusterRequests? cluster, out Error error))
+        {
+            return error;
+        }
+
+        Metadata.MetadataImage image = broker.Image;
+        V1.ListEventsResponse response = new() { Total = image.EventCount };
+        response.Events.AddRange(cluster.Events().Select(each => ClusterMapping.ToWire(each, image)));
+        return response;
+    }
+
+    public async ValueTask<Result<V1.TransferLeaderResponse>> TransferLeaderAsync(V1.TransferLeaderRequest request, CancellationToken cancellationToken)
+    {
+        NodeId? to = request.HasTo ? new NodeId(request.To) : null;
+        Result<Planned<PartitionInfo>> ran = await plans.RunAsync(request, acts => acts.Cluster.TransferLeaderAsync(request.Topic, request.Partition, to, request.Forced, cancellationToken), cancellationToken);
+        return ran.TryGet(out Planned<PartitionInfo> moved, out Error error) ? new V1.TransferLeaderResponse { Plan = moved.Plan, Partition = moved.Answer is { } partition ? ClusterMapping.ToWire(partition) : null } : error;
+    }
+
+    public async ValueTask<Result<V1.BalanceLeadersResponse>> BalanceLeadersAsync(V1.BalanceLeadersRequest request, CancellationToken cancellationToken)
+    {
+        V1.BalanceLeadersResponse response = new();
+        Result<V1.Plan?> ran = await plans.RunAsync(
+            request,
+            async acts =>
+            {
+                Result<int> changed = await acts.Cluster.TransferToPreferredAsync(cancellationToken);
+                response.Changed = changed.IsOk ? changed.Value : 0;
+                return changed.IsOk ? null : changed.Error;
+            },
+            cancellationToken);
+        if (!ran.TryGet(out V1.Plan? plan, out Error error))
+        {
+            return error;
+        }
+
+        return plan is null ? response : new V1.BalanceLeadersResponse { Plan = plan };
+    }
+
+    public async ValueTask<Result<V1.TransferControllerResponse>> TransferControllerAsync(V1.TransferControllerRequest request, CancellationToken cancellationToken)
+    {
+        if (broker.IfOpen?.Quorum is not { } quorum)
+        {
+            return NoCluster();
+        }
+
+        Result<V1.Plan?> ran = await ActPlans.RunAsync(
+            request, () => new(LookAtController(quorum.Status, request.Node)), async () => await quorum.TransferLeadershipAsync(new NodeId(request.Node), cancellationToken) ?? default);
+        if (!ran.TryGet(out V1.Plan? plan, out Error refused))
+        {
+            return refused;
+        }
+
+        V1.TransferControllerResponse response = new() { Plan = plan };
+        if (plan is null && quorum.Status.Leader is { } leader)
+        {
+            response.Controller = leader.Value;
+        }
+
+        return response;
+    }
+
+    public async ValueTask<Result<V1.DrainBrokerResponse>> DrainAsync(V1.DrainBrokerRequest request, CancellationToken cancellationToken)
+    {
+        Result<Planned<ReassignmentProgress>> ran = await plans.RunAsync(request, acts => acts.Cluster.DrainAsync(new NodeId(request.Node), cancellationToken), cancellationToken);
+        return ran.TryGet(out Planned<ReassignmentProgress> drained, out Error error) ? new V1.DrainBrokerResponse { Plan = drained.Plan, Reassignment = drained.Answer is { } progress ? ClusterMapping.ToWire(progress) : null } : error;
+    }
+
+    public async ValueTask<Result<V1.UndrainBrokerResponse>> UndrainAsync(V1.UndrainBrokerRequest request, CancellationToken cancellationToken) =>
+        (await plans.RunAsync(request, acts => acts.Cluster.UndrainAsync(new NodeId(request.Node), cancellationToken), cancellationToken)).TryGet(out V1.Plan? plan, out Error error)
+            ? new V1.UndrainBrokerResponse { Plan = plan } : error;
+
+    public async ValueTask<Result<V1.PromoteBrokerResponse>> PromoteAsync(V1.PromoteBrokerRequest request, CancellationToken cancellationToken) =>
+        (await plans.RunAsync(request, acts => acts.Cluster.PromoteAsync(new NodeId(request.Node), cancellationToken), cancellationToken)).TryGet(out V1.Plan? plan, out Error error)
+            ? new V1.PromoteBrokerResponse { Plan = plan } : error;
+
+    public async ValueTask<Result<V1.RemoveBrokerResponse>> RemoveAsync(V1.RemoveBrokerRequest request, CancellationToken cancellationToken) =>
+        (await plans.RunAsync(request, acts => acts.Cluster.RemoveAsync(new NodeId(request.Node), cancellationToken), cancellationToken)).TryGet(out V1.Plan? plan, out Error error)
+            ? new V1.RemoveBrokerResponse { Plan = plan } : error;
+
+    private static Result<IReadOnlyList<PlannedChange>> LookAtController(QuorumStatus quorum, string to) =>
+        quorum.Members.FirstOrDefault(member => member.Member.Node.Value == to) is not { } next ? new Error(ErrorCode.UnknownNode,
+            $"node {to} is not a member of the metadata quorum")
+        : next.Role != QuorumRole.Voter ? new Error(ErrorCode.InvalidArgument, $"node {to} is a learner and cannot become the leader")
+        : quorum.Leader?.Value == to ? (PlannedChange[])[]
+        : (PlannedChange[])[new PlannedChange("controller", quorum.Leader?.Value, to)];
+
+    private bool Find([System.Diagnostics.CodeAnalysis.NotNullWhen(true)] out IClusterRequests? cluster, out Error error)
+    {
+        cluster = broker.IfOpen?.Cluster;
+        error = cluster is null ? NoCluster() : default;
+        return cluster is not null;
+    }
+
+    private static Error NoCluster() => new(ErrorCode.MetadataUnavailable, "this node has not joined a cluster yet; retry shortly");
+}

@@ -1,0 +1,45 @@
+using GoQueue.Core;
+using GoQueue.Core.Peers;
+using GoQueue.Server.Configuration;
+using GoQueue.Server.Hosting;
+using Google.Protobuf;
+using V1 = GoQueue.Contracts.V1;
+
+namespace GoQueue.Server.Api.Cluster;
+
+/// <summary>What only a node itself knows: its version and its disk. Every node answers the others, in the fields of <see cref="V1.Broker"/>; those that do not answer, older ones among them, leave theirs out.</summary>
+internal sealed class NodeSurvey(ServerOptions options)
+{
+    /// <summary>Lists are looked at most when a node is gone.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+
+    private IPeerTransport? peers;
+
+    public void Join(IPeerTransport transport)
+    {
+        peers = transport;
+        transport.OnCall(PeerMessageKind.NodeFigures, (_, _) => new(new PeerReply(SharedBuffer.CopyOf(Here().ToByteArray()))));
+    }
+
+    /// <summary>Completes what is known of the nodes that are there, all at once.</summary>
+    public Task CompleteAsync(IEnumerable<V1.Broker> brokers, CancellationToken cancellationToken) => Task.WhenAll(brokers.Where(static broker => broker.State != V1.BrokerState.Fenced).Select(async broker =>
+    {
+        if (broker.Node == options.NodeId.Value)
+        {
+            broker.MergeFrom(Here());
+        }
+        else if (peers is not null && (await peers.CallAsync(new NodeId(broker.Node), PeerMessageKind.NodeFigures, PeerChannel.Bulk, SharedBuffer.CopyOf([]), Patience, cancellationToken)).TryGet(out SharedBuffer? answer, out _))
+        {
+            using (answer)
+            {
+                broker.MergeFrom(answer.Span);
+            }
+        }
+    }));
+
+    private V1.Broker Here()
+    {
+        DriveInfo disk = new(Path.GetFullPath(options.DataDirectory));
+        return new V1.Broker { Version = ServerProcess.ProductVersion, DiskFreeBytes = disk.AvailableFreeSpace, DiskBytes = disk.TotalSize };
+    }
+}

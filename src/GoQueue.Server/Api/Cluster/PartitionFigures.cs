@@ -1,0 +1,88 @@
+using System.Collections.Concurrent;
+using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Requests;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+using GoQueue.Server.Runtime;
+
+namespace GoQueue.Server.Api.Cluster;
+
+/// <summary>How much a partition holds and when it was used, from the ordinary answers of its leader. Any thread. Codes: those of <see cref="IPartitionRequests"/>.</summary>
+internal sealed class PartitionFigures(BrokerPorts broker, IPartitionRoutes partitions)
+{
+    /// <summary>Batches whose times are kept, so that the ends of a log are read once for as long as they stay where they are.</summary>
+    private const int MostRemembered = 40_000;
+
+    private readonly ConcurrentDictionary<(TopicPartition Partition, Offset At), (UnixMillis First, UnixMillis Last)> times = new();
+
+    public ValueTask<Result<long>> SizeAsync(TopicPartition partition, CancellationToken cancellationToken) => partitions.SizeAsync(partition, cancellationToken);
+
+    /// <summary>The messages that are kept, and when the first batch was published.</summary>
+    public async ValueTask<Result<(long Messages, UnixMillis? Oldest)>> CountAsync(TopicPartition partition, CancellationToken cancellationToken)
+    {
+        if (!(await partitions.OffsetsAsync(partition, cancellationToken)).TryGet(out PartitionOffsets range, out Error error)
+            || !(await broker.Groups.CountMessagesAsync(partition, range.HighWatermark, cancellationToken)).TryGet(out long messages, out error))
+        {
+            return error;
+        }
+
+        UnixMillis? oldest = messages > 0 && await TimesAsync(partition, range.LogStart, cancellationToken) is { IsOk: true } first ? first.Value.First : null;
+        return (messages, oldest);
+    }
+
+    /// <summary>Messages from the first one on whose timestamp is not before a time.</summary>
+    public async ValueTask<Result<long>> CountSinceAsync(TopicPartition partition, UnixMillis since, CancellationToken cancellationToken)
+    {
+        if (!(await partitions.OffsetForTimeAsync(partition, since, cancellationToken)).TryGet(out Offset first, out Error error))
+        {
+            return error;
+        }
+
+        if (first.IsNone)
+        {
+            return 0;
+        }
+
+        return (await partitions.OffsetsAsync(partition, cancellationToken)).TryGet(out PartitionOffsets range, out error)
+            && (await broker.Groups.CountMessagesAsync(partition, first, cancellationToken)).TryGet(out long before, out error)
+            && (await broker.Groups.CountMessagesAsync(partition, range.HighWatermark, cancellationToken)).TryGet(out long all, out error)
+            ? Math.Max(0, all - before) : error;
+    }
+
+    /// <summary>The timestamp of the last batch in milliseconds since 1970; -1 when none is kept. What groups have done stands in the same log, so it counts like a message.</summary>
+    public async ValueTask<Result<long>> LastWrittenAsync(TopicPartition partition, CancellationToken cancellationToken)
+    {
+        if (!(await partitions.OffsetsAsync(partition, cancellationToken)).TryGet(out PartitionOffsets range, out Error error))
+        {
+            return error;
+        }
+
+        return range.HighWatermark <= range.LogStart ? -1
+            : (await TimesAsync(partition, new Offset(range.HighWatermark.Value - 1), cancellationToken)).TryGet(out (UnixMillis First, UnixMillis Last) batch, out error) ? batch.Last.Value
+            : error;
+    }
+
+    /// <summary>Of the batch that has the offset.</summary>
+    private async ValueTask<Result<(UnixMillis First, UnixMillis Last)>> TimesAsync(TopicPartition partition, Offset at, CancellationToken cancellationToken)
+    {
+        if (times.TryGetValue((partition, at), out (UnixMillis First, UnixMillis Last) known))
+        {
+            return known;
+        }
+
+        using FetchResult read = await partitions.FetchAsync(new FetchRequest(partition, at, MaxBytes: 1, TimeSpan.Zero) { MayReadUncommitted = true }, cancellationToken);
+        if (!read.IsOk || read.Slices.Count == 0)
+        {
+            return read.IsOk ? new Error(ErrorCode.OffsetNotAvailable,
+                $"partition {partition} no longer has a batch at offset {at}") : read.Error;
+        }
+
+        if (times.Count >= MostRemembered)
+        {
+            times.Clear();
+        }
+
+        RecordBatchHeader header = new(read.Slices[0].Span);
+        return times[(partition, at)] = (header.BaseTimestamp, header.MaxTimestamp);
+    }
+}

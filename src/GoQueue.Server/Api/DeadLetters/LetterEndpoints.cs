@@ -1,0 +1,96 @@
+using System.Text.Json;
+using GoQueue.Broker.Redriving;
+using GoQueue.Broker.Requests.Groups;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Topics;
+using GoQueue.Server.Protocols.Rest;
+using GoQueue.Server.Runtime;
+using GoQueue.Server.Security.Tenants;
+
+namespace GoQueue.Server.Api.DeadLetters;
+
+/// <summary><c>/v1/dead-letters</c>: which topics have messages that were given up, and why. What was sent again counts no more: the group of a dead-letter topic's own name is done with it.</summary>
+internal sealed class LetterEndpoints(RestContext rest, BrokerPorts broker)
+{
+    private const int MostTopics = 500;
+    private const int MostReasons = 200;
+
+    /// <summary>Topics that are asked about at one time.</summary>
+    private const int AtOnce = 16;
+
+    private static readonly string[] ReasonParameters = ["budgetMs"];
+
+    public async Task ListAsync(HttpContext context)
+    {
+        TopicImage[] all = [.. rest.Topics.List().Where(topic => DeadLetterTopic.IsOne(topic.Name) && rest.Access.Shows(context, ResourceKind.Topic, topic.Name)).Take(MostTopics)];
+        LetterTopic?[] topics = new LetterTopic?[all.Length];
+        await Parallel.ForAsync(0, all.Length, new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = context.RequestAborted }, async (i, token) =>
+        {
+            if ((await broker.Groups.DescribeAsync(all[i].Name, all[i].Name, token)).TryGet(out IReadOnlyList<GroupPartition>? places, out _))
+            {
+                long oldest = places.Max(static place => place.LagMillis);
+                topics[i] = new LetterTopic { Topic = context.Shown(all[i].Name), Letters = places.Sum(static place => place.Lag), OldestMs = oldest == 0 ? null : rest.Now.Value - oldest };
+            }
+        });
+        await AnswerAsync(context, new LetterListAnswer { Topics = [.. topics.OfType<LetterTopic>()] }, RestJson.Strict.LetterListAnswer);
+    }
+
+    /// <summary>Reads through the letters that are not done, as long as it may.</summary>
+    public async Task ReasonsAsync(HttpContext context)
+    {
+        QueryReader query = new(context.Request.Query, ReasonParameters);
+        TimeSpan budget = TimeSpan.FromMilliseconds(query.Number("budgetMs", 3000, 10, 10_000));
+        if (query.Error is { } mistake || !rest.TopicOf(context).TryGet(out TopicImage? topic, out mistake))
+        {
+            await Problem.WriteAsync(context, mistake);
+            return;
+        }
+
+        if (!DeadLetterTopic.IsOne(topic.Name))
+        {
+            await Problem.WriteAsync(context, ErrorCode.InvalidArgument,
+                $"{topic.Name} is not a dead-letter topic; its dead-lettered messages, if any, are in {DeadLetterTopic.Of(topic.Name)}");
+            return;
+        }
+
+        Dictionary<(string Reason, string Group, string? Source), LetterReason> reasons = [];
+        LetterScan scan = new(rest.Partitions, broker.Groups, rest.Time);
+        if (!(await scan.ReadAsync(topic, null, budget, (in Record letter, PartitionIndex partition) => Count(letter, partition, reasons), context.RequestAborted)).TryGet(out LettersRead? read, out Error error))
+        {
+            await Problem.WriteAsync(context, error);
+            return;
+        }
+
+        await AnswerAsync(context, new LetterReasonsAnswer
+        {
+            Topic = context.Shown(topic.Name),
+            Reasons = [.. reasons.Values.OrderByDescending(static reason => reason.Letters).Select(reason => reason with { Group = context.Shown(reason.Group), Source = reason.Source is { } source ? context.Shown(source) : null })],
+            Ends = read.Ends,
+            Left = read.Unread,
+        }, RestJson.Strict.LetterReasonsAnswer);
+    }
+
+    private static void Count(in Record letter, PartitionIndex partition, Dictionary<(string, string, string?), LetterReason> reasons)
+    {
+        LetterHeaders said = LetterHeaders.Of(letter);
+        (string, string, string?) key = (LetterScan.Shorten(said.Reason), said.Group, said.Source);
+        if (!reasons.TryGetValue(key, out LetterReason? reason))
+        {
+            key = reasons.Count < MostReasons ? key : (string.Empty, string.Empty, null); // many texts that differ in a number: the rest together
+            reason = reasons.GetValueOrDefault(key) ?? new LetterReason
+            {
+                Reason = key.Item1, Group = key.Item2, Source = key.Item3, FirstMs = letter.Timestamp.Value, Example = new LetterPlace { Partition = partition.Value, Offset = letter.Offset.Value },
+            };
+        }
+
+        reasons[key] = reason with { Letters = reason.Letters + 1, LastMs = Math.Max(reason.LastMs, letter.Timestamp.Value), FirstMs = Math.Min(reason.FirstMs, letter.Timestamp.Value) };
+    }
+
+    private static Task AnswerAsync<T>(HttpContext context, T answer, System.Text.Json.Serialization.Metadata.JsonTypeInfo<T> type)
+    {
+        context.Response.Headers.CacheControl = "no-store";
+        return JsonReply.SendAsync(context, StatusCodes.Status200OK, (answer, type), static (json, in given) => JsonSerializer.Serialize(json, given.answer, given.type));
+    }
+}

@@ -1,0 +1,64 @@
+using System.ComponentModel;
+
+namespace GoQueue.Server.Api.DeadLetters;
+
+/// <summary>Answer of GET /v1/dead-letters.</summary>
+internal sealed record LetterListAnswer
+{
+    public required IReadOnlyList<LetterTopic> Topics { get; init; }
+}
+
+/// <summary>A topic of dead letters.</summary>
+internal sealed record LetterTopic
+{
+    public required string Topic { get; init; }
+
+    [Description("Dead-lettered messages that have not been redriven.")]
+    public required long Letters { get; init; }
+
+    [Description("When the oldest of these messages was dead-lettered, in milliseconds since 1970. Absent if there are none.")]
+    public long? OldestMs { get; init; }
+}
+
+/// <summary>Answer of GET /v1/dead-letters/{topic}.</summary>
+internal sealed record LetterReasonsAnswer
+{
+    public required string Topic { get; init; }
+
+    [Description("Most frequent first. At most 200 are listed separately; the rest are aggregated in an entry with empty strings.")]
+    public required IReadOnlyList<LetterReason> Reasons { get; init; }
+
+    [Description("The end offset of each partition at the time of the scan. Pass it to a redrive to exclude messages that arrived later.")]
+    public required IReadOnlyList<long> Ends { get; init; }
+
+    [Description("Number of offsets that were not scanned because the time budget ran out.")]
+    public required long Left { get; init; }
+}
+
+/// <summary>Letters that were given up for the same reason by the same group.</summary>
+internal sealed record LetterReason
+{
+    [Description("Truncated to 500 characters.")]
+    public required string Reason { get; init; }
+
+    public required string Group { get; init; }
+
+    [Description("The source topic of the messages.")]
+    public string? Source { get; init; }
+
+    public long Letters { get; init; }
+
+    public required long FirstMs { get; init; }
+
+    public long LastMs { get; init; }
+
+    public required LetterPlace Example { get; init; }
+}
+
+/// <summary>Where a letter stands.</summary>
+internal sealed record LetterPlace
+{
+    public required int Partition { get; init; }
+
+    public required long Offset { get; init; }
+}

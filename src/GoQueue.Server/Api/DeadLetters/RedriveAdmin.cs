@@ -1,0 +1,126 @@
+using GoQueue.Broker.Requests.Redrives;
+using GoQueue.Core;
+using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Tenants;
+using GoQueue.Server.Runtime;
+using GoQueue.Server.Security;
+using GoQueue.Server.Security.Audit;
+using V1 = GoQueue.Contracts.V1;
+
+namespace GoQueue.Server.Api.DeadLetters;
+
+/// <summary>
+/// Redrives in the messages of the protocol; for REST and gRPC alike. Whoever sends letters again reads them as the group of their name and writes to other topics, and needs the right to both. What a
+/// caller may not see there is not. Codes: those of <see cref="IRedriveRequests"/>, PermissionDenied.
+/// </summary>
+internal sealed class RedriveAdmin(BrokerPorts broker, AccessGate access)
+{
+    public async ValueTask<Result<V1.RedrivesPlanResponse>> PlanAsync(HttpContext http, V1.RedrivesPlanRequest request, CancellationToken cancellationToken)
+    {
+        Error? refused = access.Refuse(http, AccessActions.Consume, ResourceKind.Group, request.Topic)
+            ?? (request.HasTargetTopic ? access.Refuse(http, AccessActions.Publish, ResourceKind.Topic, request.TargetTopic) : null);
+        if (refused is { } error)
+        {
+            return error;
+        }
+
+        RedriveChoice choice = new()
+        {
+            Reason = request.HasReason ? request.Reason : null,
+            ReasonPart = request.HasReasonPart ? request.ReasonPart : null,
+            Group = request.HasGivenUpBy ? TenantName.Own(request.GivenUpBy) : null,
+            Key = request.HasKey ? request.Key : null,
+            Letters = request.Letters.Count > 0 ? [.. request.Letters.Select(static letter => new Broker.Requests.Redrives.LetterPlace(letter.Partition, letter.Offset))] : null,
+            Ends = request.Ends.Count > 0 ? [.. request.Ends] : null,
+            To = request.HasTargetTopic ? request.TargetTopic : null,
+            IsDiscard = request.Discard,
+            Rate = request.HasRate ? request.Rate : null,
+            Max = request.HasMax ? request.Max : null,
+            MaxRedrives = request.HasMaxRedrives ? request.MaxRedrives : RedriveChoice.UsualMaxRedrives,
+        };
+        Caller caller = http.Caller();
+        Result<Redrive> planned = await broker.Redrives.PlanAsync(
+            request.Topic, choice, caller.User, name => access.Decide(caller, AccessActions.Publish, ResourceKind.Topic, name).IsAllowed, cancellationToken);
+        return planned.TryGet(out Redrive? redrive, out Error failed) ? new V1.RedrivesPlanResponse { Redrive = ToWire(redrive) } : failed;
+    }
+
+    public async ValueTask<Result<V1.RedrivesStartResponse>> StartAsync(HttpContext http, long id, CancellationToken cancellationToken) =>
+        (await ChangeAsync(http, id, broker.Redrives.StartAsync, cancellationToken)).TryGet(out V1.Redrive? redrive, out Error error) ? new V1.RedrivesStartResponse { Redrive = redrive } : error;
+
+    public async ValueTask<Result<V1.RedrivesPauseResponse>> PauseAsync(HttpContext http, long id, CancellationToken cancellationToken) =>
+        (await ChangeAsync(http, id, broker.Redrives.PauseAsync, cancellationToken)).TryGet(out V1.Redrive? redrive, out Error error) ? new V1.RedrivesPauseResponse { Redrive = redrive } : error;
+
+    public async ValueTask<Result<V1.RedrivesCancelResponse>> CancelAsync(HttpContext http, long id, CancellationToken cancellationToken) =>
+        (await ChangeAsync(http, id, broker.Redrives.CancelAsync, cancellationToken)).TryGet(out V1.Redrive? redrive, out Error error) ? new V1.RedrivesCancelResponse { Redrive = redrive } : error;
+
+    public async ValueTask<Result<V1.RedrivesGetResponse>> GetAsync(HttpContext http, long id, CancellationToken cancellationToken) =>
+        (await FindAsync(http, id, cancellationToken)).TryGet(out Redrive? redrive, out Error error) ? new V1.RedrivesGetResponse { Redrive = ToWire(redrive) } : error;
+
+    /// <summary>Those that the caller may not see are taken out of the answer on its way.</summary>
+    public V1.RedrivesListResponse List() => new() { Redrives = { broker.Redrives.List().Select(ToWire) } };
+
+    private async ValueTask<Result<V1.Redrive>> ChangeAsync(HttpContext http, long id, Func<long, CancellationToken, ValueTask<Result<Redrive>>> change, CancellationToken cancellationToken)
+    {
+        if (!(await FindAsync(http, id, cancellationToken)).TryGet(out Redrive? seen, out Error error))
+        {
+            return error;
+        }
+
+        http.Features.Get<AuditTrail>()?.Take($"{seen.Letters} messages, {seen.Choice}");
+        Error? refused = access.Refuse(http, AccessActions.Consume, ResourceKind.Topic, seen.Topic) ?? access.Refuse(http, AccessActions.Consume, ResourceKind.Group, seen.Topic);
+        foreach (RedriveTarget target in seen.Choice.IsDiscard ? [] : seen.Targets)
+        {
+            refused ??= access.Refuse(http, AccessActions.Publish, ResourceKind.Topic, target.Topic);
+        }
+
+        return refused is { } denied ? denied : (await change(id, cancellationToken)).TryGet(out Redrive? changed, out error) ? ToWire(changed) : error;
+    }
+
+    private async ValueTask<Result<Redrive>> FindAsync(HttpContext http, long id, CancellationToken cancellationToken)
+    {
+        Result<Redrive> found = await broker.Redrives.GetAsync(id, cancellationToken);
+        return !found.IsOk || access.Shows(http, ResourceKind.Topic, found.Value.Topic) ? found : new Error(ErrorCode.UnknownJob,
+            $"redrive {id} does not exist, or it has finished and its record was removed");
+    }
+
+    private static V1.Redrive ToWire(Redrive redrive)
+    {
+        V1.Redrive wire = new()
+        {
+            Id = redrive.Id,
+            Topic = redrive.Topic,
+            State = redrive.State switch
+            {
+                RedriveState.Planned => V1.RedriveState.Planned,
+                RedriveState.Running => V1.RedriveState.Running,
+                RedriveState.Paused => V1.RedriveState.Paused,
+                RedriveState.Done => V1.RedriveState.Done,
+                RedriveState.Cancelled => V1.RedriveState.Cancelled,
+                RedriveState.Failed => V1.RedriveState.Failed,
+                _ => V1.RedriveState.Unspecified,
+            },
+            Letters = redrive.Letters,
+            Discard = redrive.Choice.IsDiscard,
+            Targets = { (redrive.Choice.IsDiscard ? [] : redrive.Targets).Select(static target => new V1.RedriveTarget { Topic = target.Topic, Letters = target.Letters }) },
+            Sent = redrive.Sent,
+            Left = redrive.Left,
+            TooOften = redrive.TooOften,
+            Unread = redrive.Unread,
+            Choice = redrive.Choice.ToString(),
+            User = redrive.User,
+            PlannedMs = redrive.PlannedMs,
+            ChangedMs = redrive.ChangedMs,
+        };
+        if (redrive.Choice.Rate is { } rate)
+        {
+            wire.Rate = rate;
+        }
+
+        if (redrive.Error is { } error)
+        {
+            wire.Error = error;
+        }
+
+        return wire;
+    }
+}

@@ -1,0 +1,89 @@
+using System.ComponentModel;
+using System.Text.Json;
+using GoQueue.Broker.Requests.Delayed;
+using GoQueue.Core;
+using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Topics;
+using GoQueue.Server.Protocols.Rest;
+using GoQueue.Server.Protocols.Routing;
+using GoQueue.Server.Runtime;
+using GoQueue.Server.Security;
+using GoQueue.Server.Security.Tenants;
+
+namespace GoQueue.Server.Api.Delayed;
+
+/// <summary><c>GET /v1/delay/stats</c>: delayed messages by topic. Asks the leaders of all partitions.</summary>
+internal sealed class DelayStatsEndpoint(RestContext rest, BrokerPorts broker)
+{
+    private static readonly string[] Known = ["topic"];
+
+    public async Task HandleAsync(HttpContext context)
+    {
+        QueryReader query = new(context.Request.Query, Known);
+        TopicImage? only = null;
+        if (query.Error is { } wrong || (query.Text("topic") is { } name && !(rest.Access.Refuse(context, AccessActions.Describe, ResourceKind.Topic, name) is { } denied ? denied : rest.Topics.Describe(name)).TryGet(out only, out wrong)))
+        {
+            await Problem.WriteAsync(context, wrong);
+            return;
+        }
+
+        TopicImage[] asked = only is null ? [.. rest.Topics.List().Where(topic => rest.Access.Decide(context.Caller(), AccessActions.Describe, ResourceKind.Topic, topic.Name).IsAllowed)] : [only];
+        if (!(await asked.AskAllAsync(broker.Delayed.DescribeAsync, context.RequestAborted)).TryGet(out (TopicImage Topic, DelayFigures Figures)[]? all, out Error refused))
+        {
+            await Problem.WriteAsync(context, refused);
+            return;
+        }
+
+        List<TopicDelays> topics = [];
+        foreach ((TopicImage topic, DelayFigures figures) in all)
+        {
+            if (only is not null || figures.Pending + figures.Delivered > 0)
+            {
+                topics.Add(TopicDelays.Of(context.Shown(topic.Name), figures));
+            }
+        }
+
+        await JsonReply.SendAsync(context, StatusCodes.Status200OK, new DelayStatsAnswer { Topics = topics }, static (json, in answer) => JsonSerializer.Serialize(json, answer, RestJson.Strict.DelayStatsAnswer));
+    }
+}
+
+/// <summary>Answer of GET /v1/delay/stats.</summary>
+internal sealed record DelayStatsAnswer
+{
+    [Description("Topics that have or had delayed messages.")]
+    public required IReadOnlyList<TopicDelays> Topics { get; init; }
+}
+
+/// <summary>Delayed messages of a topic.</summary>
+internal sealed record TopicDelays
+{
+    public required string Topic { get; init; }
+
+    [Description("Pending messages.")]
+    public required long Pending { get; init; }
+
+    [Description("Total messages delivered.")]
+    public required long Delivered { get; init; }
+
+    [Description("Delivery lateness, measured since the current partition leaders took over.")]
+    public required DelayLateness Lateness { get; init; }
+
+    public static TopicDelays Of(string topic, DelayFigures figures) => new()
+    {
+        Topic = topic,
+        Pending = figures.Pending,
+        Delivered = figures.Delivered,
+        Lateness = new DelayLateness { P50Ms = figures.P50Millis, P99Ms = figures.P99Millis, MaxMs = figures.MaxMillis },
+    };
+}
+
+/// <summary>From when messages were due until they were written to be read.</summary>
+internal sealed record DelayLateness
+{
+    [Description("Median lateness. Like p99Ms, it is overestimated by at most one eighth.")]
+    public required long P50Ms { get; init; }
+
+    public required long P99Ms { get; init; }
+
+    public required long MaxMs { get; init; }
+}

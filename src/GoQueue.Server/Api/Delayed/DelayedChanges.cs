@@ -1,0 +1,42 @@
+using System.Globalization;
+using GoQueue.Broker.Requests.Delayed;
+using GoQueue.Core;
+using GoQueue.Metadata.Planning;
+using GoQueue.Metadata.Topics;
+using GoQueue.Server.Api.Plans;
+using GoQueue.Server.Security;
+using V1 = GoQueue.Contracts.V1;
+
+namespace GoQueue.Server.Api.Delayed;
+
+/// <summary>Cancels and moves messages that wait for their time, for REST and gRPC alike, or says what would become of which. Codes: those of <see cref="IDelayedRequests"/>, and PreconditionFailed.</summary>
+internal static class DelayedChanges
+{
+    /// <param name="find">The message that is meant.</param>
+    /// <param name="cancel">Cancels what is meant.</param>
+    public static async ValueTask<Result<V1.DelayedCancelResponse>> CancelAsync(V1.IPlannedRequest choice, TopicImage topic, Func<ValueTask<Result<WaitingMessage>>> find, Func<ValueTask<Error>> cancel) =>
+        (await ActPlans.RunAsync(choice, () => LookAsync(topic, find, null), cancel)).TryGet(out V1.Plan? plan, out Error error) ? new V1.DelayedCancelResponse { Plan = plan } : error;
+
+    /// <param name="deliverAt">One that has passed means at once, whichever it is, so that plans for now can be done later.</param>
+    /// <param name="now">By the clock that delivers.</param>
+    /// <param name="find">The message that is meant.</param>
+    /// <param name="move">Moves what is meant.</param>
+    public static async ValueTask<Result<V1.DelayedMoveResponse>> MoveAsync(
+        V1.IPlannedRequest choice, TopicImage topic, UnixMillis deliverAt, UnixMillis now, Func<ValueTask<Result<WaitingMessage>>> find, Func<ValueTask<Error>> move) =>
+        (await ActPlans.RunAsync(choice, () => LookAsync(topic, find, deliverAt <= now ? "delivered immediately" : DueAt(deliverAt)), move)).TryGet(out V1.Plan? plan, out Error error)
+            ? new V1.DelayedMoveResponse { Plan = plan } : error;
+
+    /// <summary>What is done as a plan has shown it is done by people, one message at a time: it is always recorded who did.</summary>
+    public static IDelayedRequests By(this IDelayedRequests delayed, Caller caller, V1.IPlannedRequest choice) =>
+        delayed.By(new ChangeAuthor(caller.Author, choice.Plan.Length > 0));
+
+    /// <summary>For publishing: the messages name the caller as their producer while they wait.</summary>
+    public static IDelayedRequests By(this IDelayedRequests delayed, Caller caller) => delayed.By(new ChangeAuthor(caller.Author, IsAlwaysRecorded: false));
+
+    private static async ValueTask<Result<IReadOnlyList<PlannedChange>>> LookAsync(TopicImage topic, Func<ValueTask<Result<WaitingMessage>>> find, string? then) => (await find()).TryGet(out WaitingMessage message, out Error gone)
+        ? DueAt(message.DeliverAt) == then ? (PlannedChange[])[]
+            : (PlannedChange[])[new PlannedChange($"delayed message {topic.Name}/{message.Partition.Value}/{message.Offset.Value}", DueAt(message.DeliverAt), then)]
+        : gone;
+
+    private static string DueAt(UnixMillis time) => string.Create(CultureInfo.InvariantCulture, $"due {DateTimeOffset.FromUnixTimeMilliseconds(time.Value):u}");
+}

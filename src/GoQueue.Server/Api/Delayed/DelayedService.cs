@@ -1,0 +1,216 @@
+using System.Buffers;
+using System.Text;
+using Google.Protobuf;
+using GoQueue.Broker.Requests;
+using GoQueue.Broker.Requests.Delayed;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Tenants;
+using GoQueue.Metadata.Topics;
+using GoQueue.Server.Api.Publishing.Rest;
+using GoQueue.Server.Api.Reading;
+using GoQueue.Server.Api.Transactions;
+using GoQueue.Server.Configuration;
+using GoQueue.Server.Protocols.Grpc;
+using GoQueue.Server.Protocols.Routing;
+using GoQueue.Server.Runtime;
+using GoQueue.Server.Security;
+using GoQueue.Server.Security.Tenants;
+using Grpc.Core;
+using V1 = GoQueue.Contracts.V1;
+
+namespace GoQueue.Server.Api.Delayed;
+
+/// <summary><c>goqueue.v1.Delayed</c> over gRPC. Each call translates and asks the broker.</summary>
+internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, GrpcLimits limits, TimeProvider time, TransactionMapping transactions, QuotaGate quotas) : V1.Delayed.DelayedBase
+{
+    private const int MaxListed = 10_000;
+
+    [Needs(AccessActions.Publish, ResourceKind.Topic)]
+    [Needs(AccessActions.Publish, ResourceKind.Transaction, "transaction.transactionalId")]
+    public override async Task<V1.DelayedPublishResponse> Publish(V1.DelayedPublishRequest request, ServerCallContext context)
+    {
+        if (request.Messages.Count is 0 || request.Messages.Count > limits.MaxPublishMessages)
+        {
+            throw Refusal.Of(ErrorCode.InvalidArgument, $"a publish must contain 1 to {limits.MaxPublishMessages} messages");
+        }
+
+        TopicImage topic = broker.Describe(request.Topic).OrRefuse();
+        if (quotas.IsOn && await quotas.EnterAsync(context.GetHttpContext(), QuotaResource.PublishRate, request.CalculateSize()) is { } exceeded)
+        {
+            throw Refusal.Of(exceeded);
+        }
+
+        int keyless = spread.Next(topic);
+        (UnixMillis now, UnixMillis delaysFrom) = (UnixMillis.From(time), broker.Delayed.Now);
+        SortedDictionary<(int Partition, int Alone), List<int>> together = [];
+        (UnixMillis DueAt, Range Batch, IdHash Id)[] messages = new (UnixMillis, Range, IdHash)[request.Messages.Count];
+        using PooledBytes batches = new(0);
+        using RecordBatchBuilder builder = new();
+        for (int i = 0; i < messages.Length; i++)
+        {
+            V1.Message message = request.Messages[i].Message ?? new V1.Message();
+            byte[] id = [];
+            if (message.MessageId.Length > 0 && RecordId.Check(message.MessageId, out id) is { } bad)
+            {
+                throw Refusal.Of(bad);
+            }
+
+            string scheduleKey = request.Messages[i].ScheduleKey;
+            if (scheduleKey.Length > 0)
+            {
+                message.Headers.Add(new V1.Header { Key = DelayHeaders.ScheduleKey, Value = ByteString.CopyFromUtf8(scheduleKey) });
+            }
+
+            int partition = request.HasPartition ? request.Partition
+                : message.HasKey ? topic.PartitionOf(message.Key.Span).Value
+                : scheduleKey.Length > 0 ? topic.PartitionOf(Encoding.UTF8.GetBytes(scheduleKey)).Value // where the one that it replaces is
+                : id.Length > 0 ? topic.PartitionOf(id).Value
+                : keyless;
+            if (!PartitionLookup.IsPartitionOf(topic, partition))
+            {
+                throw Refusal.Of(PartitionLookup.Unknown(topic, partition));
+            }
+
+            (UnixMillis dueAt, int start) = (DueAt(request.Messages[i], delaysFrom), batches.Length);
+            batches.Write(MessageConversion.Encode(builder, message, topic, now, id));
+            messages[i] = (dueAt, start..batches.Length, id.Length > 0 ? IdHash.Of(id) : IdHash.None);
+            (int, int) call = (partition, scheduleKey.Length > 0 && id.Length > 0 ? i : -1); // a repeat must not replace anything
+            if (!together.TryGetValue(call, out List<int>? places))
+            {
+                together[call] = places = [];
+            }
+
+            places.Add(i);
+        }
+
+        request.Messages.Clear(); // several objects each, which would be moved by every collection while the disk is waited for
+
+        IDelayedRequests delayed = (await InAsync(request.Transaction, context)).By(context.GetHttpContext().Caller());
+        V1.PublishResult[] results = new V1.PublishResult[messages.Length];
+        foreach (((int partition, _), List<int> places) in together)
+        {
+            DelayedMessage[] some = [.. places.Select(place => new DelayedMessage(messages[place].DueAt, batches.Memory[messages[place].Batch]) { Id = messages[place].Id })];
+            PublishReceipt receipt = request.HasPartition || request.Transaction is not null
+                ? await delayed.ScheduleAsync(new TopicPartition(topic.Id, new PartitionIndex(partition)), some)
+                : await DelayedPlaces.ScheduleAsync(delayed, topic, new PartitionIndex(partition), some, now);
+            if (!receipt.IsOk)
+            {
+                throw Refusal.Of(receipt.Error);
+            }
+
+            for (int i = 0; i < places.Count; i++)
+            {
+                StoredMessage stored = receipt.Find(i);
+                results[places[i]] = new V1.PublishResult { Partition = stored.MovedTo?.Value ?? partition, Offset = stored.Offset.Value, TimestampMs = stored.Timestamp.Value, Duplicate = stored.IsRepeat };
+            }
+        }
+
+        return new V1.DelayedPublishResponse { Results = { results } };
+    }
+
+    [Needs(AccessActions.Consume, ResourceKind.Topic)]
+    public override async Task<V1.DelayedListResponse> List(V1.DelayedListRequest request, ServerCallContext context)
+    {
+        if (request.MaxMessages is < 0 or > MaxListed)
+        {
+            throw Refusal.Of(ErrorCode.InvalidArgument, $"max_messages must be 0 to {MaxListed}");
+        }
+
+        WaitingMessages waiting;
+        if (request.HasPartition)
+        {
+            TopicPartition partition = PartitionLookup.Find(broker, request.Topic, request.Partition).OrRefuse().Partition;
+            waiting = (await broker.Delayed.ListAsync(partition, new UnixMillis(request.AfterMs), new Offset(request.AfterOffset), request.MaxMessages, context.CancellationToken)).OrRefuse();
+        }
+        else
+        {
+            waiting = (await broker.Delayed.ListAsync(broker.Describe(request.Topic).OrRefuse(), request.MaxMessages, context.CancellationToken)).OrRefuse();
+        }
+
+        return new V1.DelayedListResponse { Messages = { waiting.Messages.Select(static message => ToWire(message)) }, Count = waiting.Count };
+    }
+
+    [Needs(AccessActions.Describe, ResourceKind.Topic)]
+    public override async Task<V1.DelayedDescribeResponse> Describe(V1.DelayedDescribeRequest request, ServerCallContext context)
+    {
+        DelayFigures figures = (await broker.Delayed.DescribeAsync(broker.Describe(request.Topic).OrRefuse(), context.CancellationToken)).OrRefuse();
+        return new V1.DelayedDescribeResponse
+        {
+            Pending = figures.Pending, Delivered = figures.Delivered, LatenessP50Ms = figures.P50Millis, LatenessP99Ms = figures.P99Millis, LatenessMaxMs = figures.MaxMillis,
+        };
+    }
+
+    [Needs(AccessActions.Consume, ResourceKind.Topic)]
+    public override async Task<V1.DelayedGetResponse> Get(V1.DelayedGetRequest request, ServerCallContext context) => new()
+    {
+        Message = ToWire((await FindAsync(broker.Describe(request.Topic).OrRefuse(), request.ScheduleKey, request.Partition, request.Offset, context)).OrRefuse()),
+    };
+
+    [Audited(isFrequent: true)]
+    [Needs(AccessActions.Publish, ResourceKind.Topic)]
+    [Needs(AccessActions.Publish, ResourceKind.Transaction, "transaction.transactionalId")]
+    public override async Task<V1.DelayedCancelResponse> Cancel(V1.DelayedCancelRequest request, ServerCallContext context)
+    {
+        IDelayedRequests delayed = (await InAsync(request.Transaction, context)).By(context.GetHttpContext().Caller(), request);
+        TopicImage topic = broker.Describe(request.Topic).OrRefuse();
+        return await DelayedChanges.CancelAsync(
+            request,
+            topic,
+            () => FindAsync(topic, request.ScheduleKey, request.Partition, request.Offset, context),
+            () => ChangeAsync(topic, request.ScheduleKey, request.Partition, request.Offset, (partition, offset) => delayed.CancelAsync(partition, offset, context.CancellationToken), context)).AnswerAsync();
+    }
+
+    [Audited(isFrequent: true)]
+    [Needs(AccessActions.Publish, ResourceKind.Topic)]
+    [Needs(AccessActions.Publish, ResourceKind.Transaction, "transaction.transactionalId")]
+    public override async Task<V1.DelayedMoveResponse> Move(V1.DelayedMoveRequest request, ServerCallContext context)
+    {
+        UnixMillis deliverAt = InRange(request.DeliverAtMs);
+        IDelayedRequests delayed = (await InAsync(request.Transaction, context)).By(context.GetHttpContext().Caller(), request);
+        TopicImage topic = broker.Describe(request.Topic).OrRefuse();
+        return await DelayedChanges.MoveAsync(
+            request,
+            topic,
+            deliverAt,
+            broker.Delayed.Now,
+            () => FindAsync(topic, request.ScheduleKey, request.Partition, request.Offset, context),
+            () => ChangeAsync(topic, request.ScheduleKey, request.Partition, request.Offset, (partition, offset) => delayed.MoveAsync(partition, offset, deliverAt, context.CancellationToken), context)).AnswerAsync();
+    }
+
+    private async ValueTask<IDelayedRequests> InAsync(V1.Transaction? named, ServerCallContext context) =>
+        await transactions.EnterAsync(named, context.CancellationToken) is { } transaction ? broker.Delayed.In(transaction) : broker.Delayed;
+
+    private ValueTask<Result<WaitingMessage>> FindAsync(TopicImage topic, string scheduleKey, int partition, long offset, ServerCallContext context) => scheduleKey.Length > 0
+        ? broker.Delayed.FindAsync(topic, scheduleKey, context.CancellationToken) : broker.Delayed.GetAsync(PartitionOf(topic.Name, partition), OffsetOf(offset), context.CancellationToken);
+
+    private ValueTask<Error> ChangeAsync(TopicImage topic, string scheduleKey, int partition, long offset, Func<TopicPartition, Offset, ValueTask<Error>> change, ServerCallContext context) =>
+        scheduleKey.Length > 0 ? broker.Delayed.ChangeAsync(topic, scheduleKey, change, context.CancellationToken) : change(PartitionOf(topic.Name, partition), OffsetOf(offset));
+
+    private static UnixMillis DueAt(V1.DelayedMessage message, UnixMillis now)
+    {
+        if (message is { DelayMs: not 0, DeliverAtMs: not 0 })
+        {
+            throw Refusal.Of(ErrorCode.InvalidArgument, "a message can have deliver_at_ms or delay_ms, but not both");
+        }
+
+        return message.DelayMs != 0 ? new UnixMillis(now.Value + InRange(message.DelayMs).Value) : InRange(message.DeliverAtMs);
+    }
+
+    private static UnixMillis InRange(long millis) =>
+        millis >= 0 && millis <= DeliveryTimes.Latest.Value ? new UnixMillis(millis) : throw Refusal.Of(ErrorCode.InvalidArgument,
+            $"{millis} ms is not a time between the years 1970 and 9999");
+
+    private static V1.DelayedMessage ToWire(in WaitingMessage waiting)
+    {
+        V1.Message message = MessageConversion.ToWire(waiting.Batch.Span);
+        message.Partition = waiting.Partition.Value;
+        message.Offset = waiting.Offset.Value;
+        return new V1.DelayedMessage { Message = message, DeliverAtMs = waiting.DeliverAt.Value, ScheduleKey = Encoding.UTF8.GetString(DelayHeaders.ScheduleKeyOf(waiting.Batch.Span)), Producer = waiting.Producer ?? string.Empty };
+    }
+
+    private TopicPartition PartitionOf(string topic, int partition) => PartitionLookup.Find(broker, topic, partition).OrRefuse().Partition;
+
+    private static Offset OffsetOf(long offset) => offset is >= 0 and < long.MaxValue / 4 ? new Offset(offset) : throw Refusal.Of(ErrorCode.InvalidArgument, $"offset {offset} does not exist");
+}

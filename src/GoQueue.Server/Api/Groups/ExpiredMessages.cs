@@ -1,0 +1,80 @@
+using GoQueue.Broker.Requests.Groups;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+
+namespace GoQueue.Server.Api.Groups;
+
+/// <summary>Tells messages that have outlived their time to live from the others that were leased. Batches without such a time are not decoded.</summary>
+internal static class ExpiredMessages
+{
+    /// <summary>The partition with what still lives; the receipts of the rest are added to <paramref name="expired"/>.</summary>
+    public static PolledPartition TakeOut(PolledPartition partition, UnixMillis now, List<Receipt?> expired)
+    {
+        HashSet<Offset> over = Find(partition, now);
+        if (over.Count == 0)
+        {
+            return partition;
+        }
+
+        List<LeasedRange> living = [];
+        foreach (LeasedRange lease in partition.Leases)
+        {
+            Offset end = lease.First + lease.Count;
+            for (Offset at = lease.First; at < end;)
+            {
+                bool isOver = over.Contains(at);
+                Offset next = at.Next;
+                while (next < end && over.Contains(next) == isOver)
+                {
+                    next = next.Next;
+                }
+
+                LeasedRange part = lease with { First = at, Count = (int)(next - at) };
+                if (isOver)
+                {
+                    expired.Add(MessageLeasing.ReceiptOf(partition, part));
+                }
+                else
+                {
+                    living.Add(part);
+                }
+
+                at = next;
+            }
+        }
+
+        return partition with { Leases = living };
+    }
+
+    private static HashSet<Offset> Find(PolledPartition partition, UnixMillis now)
+    {
+        HashSet<Offset> over = [];
+        foreach (BufferSlice slice in partition.Slices)
+        {
+            foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(slice.Span))
+            {
+                if (!MayExpire(batch))
+                {
+                    continue;
+                }
+
+                using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _); // whoever decodes it tells of damage
+                foreach (Record record in reader)
+                {
+                    if (RecordTtl.IsExpired(record, now))
+                    {
+                        over.Add(record.Offset);
+                    }
+                }
+            }
+        }
+
+        return over;
+    }
+
+    private static bool MayExpire(ReadOnlySpan<byte> batch)
+    {
+        RecordBatchHeader header = new(batch);
+        return !header.IsControl && (header.Compression != CompressionCodec.None || batch.IndexOf("goqueue-ttl-ms"u8) >= 0);
+    }
+}

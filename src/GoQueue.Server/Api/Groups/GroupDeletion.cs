@@ -1,0 +1,37 @@
+using System.Globalization;
+using GoQueue.Broker.Requests.Groups;
+using GoQueue.Core;
+using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Planning;
+using GoQueue.Server.Api.Plans;
+using GoQueue.Server.Runtime;
+using GoQueue.Server.Security;
+using V1 = GoQueue.Contracts.V1;
+
+namespace GoQueue.Server.Api.Groups;
+
+/// <summary>Deleting groups, for REST and gRPC alike, and a look at the places that would be forgotten. Codes: InvalidGroupName, UnknownGroup, GroupNotEmpty, PreconditionFailed, MetadataUnavailable.</summary>
+internal sealed class GroupDeletion(BrokerPorts broker, AccessGate access)
+{
+    public async ValueTask<Result<V1.GroupsDeleteResponse>> DeleteAsync(HttpContext http, V1.GroupsDeleteRequest request, CancellationToken cancellationToken) =>
+        (await ActPlans.RunAsync(request, () => LookAsync(http, request.Group, cancellationToken), () => broker.Groups.DeleteAsync(request.Group, cancellationToken))).TryGet(out V1.Plan? plan, out Error error)
+            ? new V1.GroupsDeleteResponse { Plan = plan } : error;
+
+    private async ValueTask<Result<IReadOnlyList<PlannedChange>>> LookAsync(HttpContext http, string name, CancellationToken cancellationToken)
+    {
+        if (!(await broker.Groups.DescribeAsync(name, cancellationToken)).TryGet(out GroupDescription? group, out Error unknown))
+        {
+            return unknown;
+        }
+
+        return group.Members.Count > 0
+            ? new Error(ErrorCode.GroupNotEmpty, $"group {name} has {group.Members.Count} members; stop them first")
+            : (PlannedChange[])
+            [
+                new PlannedChange($"group {name}", "there", null),
+                .. group.Partitions.Where(place => !place.Committed.IsNone && access.Shows(http, ResourceKind.Topic, place.Topic))
+                    .Select(place => new PlannedChange(
+                        $"committed offset in {place.Topic}/{place.Partition.Partition}", place.Committed.Value.ToString(CultureInfo.InvariantCulture), null)),
+            ];
+    }
+}

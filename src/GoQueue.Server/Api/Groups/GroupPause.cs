@@ -1,0 +1,31 @@
+using GoQueue.Broker.Requests.Groups;
+using GoQueue.Core;
+using GoQueue.Metadata.Planning;
+using GoQueue.Server.Api.Plans;
+using GoQueue.Server.Runtime;
+using V1 = GoQueue.Contracts.V1;
+
+namespace GoQueue.Server.Api.Groups;
+
+/// <summary>Pausing groups and letting them go on, for REST and gRPC alike, or saying how many consumers that concerns. Codes: InvalidGroupName, UnknownGroup, PreconditionFailed, MetadataUnavailable.</summary>
+internal static class GroupPause
+{
+    public static async ValueTask<Result<V1.GroupsPauseResponse>> ChangeAsync(BrokerPorts broker, V1.GroupsPauseRequest request, CancellationToken cancellationToken) =>
+        (await ActPlans.RunAsync(request, () => LookAsync(broker, request, cancellationToken), () => broker.Groups.PauseAsync(request.Group, !request.Resume, cancellationToken))).TryGet(out V1.Plan? plan, out Error error)
+            ? new V1.GroupsPauseResponse { Plan = plan } : error;
+
+    private static async ValueTask<Result<IReadOnlyList<PlannedChange>>> LookAsync(BrokerPorts broker, V1.GroupsPauseRequest request, CancellationToken cancellationToken)
+    {
+        if (!(await broker.Groups.DescribeAsync(request.Group, cancellationToken)).TryGet(out GroupDescription? group, out Error unknown))
+        {
+            return unknown;
+        }
+
+        bool isPaused = group.State == GroupState.Paused;
+        return isPaused == !request.Resume ? (PlannedChange[])[]
+            : (PlannedChange[])[new PlannedChange(
+                $"delivery to the {group.Members.Count} consumers of group {group.Group}", TextOf(isPaused), TextOf(!isPaused))];
+    }
+
+    private static string TextOf(bool isPaused) => isPaused ? "paused" : "delivered";
+}

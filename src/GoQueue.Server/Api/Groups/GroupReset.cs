@@ -1,0 +1,26 @@
+using GoQueue.Broker.Requests.Groups;
+using GoQueue.Core;
+using GoQueue.Metadata.Planning;
+using GoQueue.Server.Runtime;
+using GoQueue.Server.Security;
+using GoQueue.Server.Security.Audit;
+
+namespace GoQueue.Server.Api.Groups;
+
+/// <summary>Resets the offsets of a group in the name of the caller, for REST and gRPC alike. Codes: those of <see cref="IGroupRequests.ResetOffsetsAsync"/>.</summary>
+internal static class GroupReset
+{
+    public static async ValueTask<Result<IReadOnlyList<PositionChange>>> RunAsync(BrokerPorts broker, HttpContext http, ResetOffsetsRequest request, CancellationToken cancellationToken)
+    {
+        Result<IReadOnlyList<PositionChange>> moved = await broker.Groups.ResetOffsetsAsync(request with { By = http.Caller().Author }, cancellationToken);
+        if (moved.IsOk && !request.IsDryRun)
+        {
+            AuditTrail.Attend(http);
+            AuditTrail.Changed(moved.Value.Where(static change => change.From != change.To)
+                .Select(change => new PlannedChange(
+                    $"committed offset in {request.Topic}/{change.Partition}", change.From.IsNone ? null : change.From.ToString(), change.To.ToString())));
+        }
+
+        return moved;
+    }
+}

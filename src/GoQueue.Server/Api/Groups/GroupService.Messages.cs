@@ -1,0 +1,113 @@
+using Google.Protobuf.Collections;
+using GoQueue.Broker.Requests.Groups;
+using GoQueue.Core;
+using GoQueue.Metadata.Access;
+using GoQueue.Server.Protocols.Grpc;
+using GoQueue.Server.Security;
+using Grpc.Core;
+using V1 = GoQueue.Contracts.V1;
+
+namespace GoQueue.Server.Api.Groups;
+
+/// <summary>Leasing and settling messages.</summary>
+internal sealed partial class GroupService
+{
+    private const int DefaultMessages = 500;
+    private const int DefaultBytes = 1 << 20;
+
+    [EndsWithTheNode]
+    [Needs(AccessActions.Consume, ResourceKind.Group)]
+    [Needs(AccessActions.Consume, ResourceKind.Topic, "topics")]
+    public override async Task<V1.GroupsPollResponse> Poll(V1.GroupsPollRequest request, ServerCallContext context)
+    {
+        ReceivedDeliveries? received = null;
+        if (request.HasReceived && !ReceivedDeliveries.TryParse(request.Received, out received))
+        {
+            throw Refusal.Of(MessageLeasing.NotReceived);
+        }
+
+        PollRequest poll = new(
+            request.Group,
+            request.HasMember ? null : request.Topics,
+            request.MaxMessages == 0 ? DefaultMessages : request.MaxMessages,
+            request.MaxBytes == 0 ? DefaultBytes : request.MaxBytes,
+            TimeSpan.FromMilliseconds(request.WaitMs),
+            request.HasVisibilityMs ? TimeSpan.FromMilliseconds(request.VisibilityMs) : null)
+        {
+            Start = StartOf(request.Start),
+            Order = OrderOf(request.Order),
+            IsResumed = request.Resume,
+            Received = received,
+            Consumer = request.Consumer.Length > 0 ? request.Consumer : GroupMapping.HostOf(context.GetHttpContext()),
+            Member = request.HasMember ? new MemberIdentity(request.Member, request.Epoch) : null,
+        };
+        PollResult polled = (await leasing.PollAsync(context.GetHttpContext(), poll, context.CancellationToken)).OrRefuse();
+        context.GetHttpContext().Response.RegisterForDispose(polled); // the answer refers to its buffers, and is sent after this
+        return request.Format == V1.SubscribeFormat.Batches ? LeasedAnswer.AsBatches(polled) : LeasedAnswer.AsMessages(polled);
+    }
+
+    [Needs(AccessActions.Consume, ResourceKind.Group)]
+    [Needs(AccessActions.Publish, ResourceKind.Transaction, "transaction.transactionalId")]
+    public override async Task<V1.GroupsAckResponse> Ack(V1.GroupsAckRequest request, ServerCallContext context)
+    {
+        SettleRequest settle = new(request.Group, Settlement.Acknowledge, Receipts(request.Receipts, request.Leases));
+        return new V1.GroupsAckResponse { Results = { await SettleAsync(settle, context, request.Transaction) } };
+    }
+
+    [Needs(AccessActions.Consume, ResourceKind.Group)]
+    [Needs(AccessActions.Publish, ResourceKind.Transaction, "transaction.transactionalId")]
+    public override async Task<V1.GroupsNackResponse> Nack(V1.GroupsNackRequest request, ServerCallContext context)
+    {
+        TimeSpan? delay = leasing.RestOf(request.HasDelayMs ? request.DelayMs : null, request.HasDeliverAtMs ? new UnixMillis(request.DeliverAtMs) : null).OrRefuse();
+        SettleRequest settle = new(request.Group, Settlement.Return, Receipts(request.Receipts, request.Leases), delay, request.HasReason ? request.Reason : null);
+        return new V1.GroupsNackResponse { Results = { await SettleAsync(settle, context, request.Transaction) } };
+    }
+
+    [Needs(AccessActions.Consume, ResourceKind.Group)]
+    [Needs(AccessActions.Publish, ResourceKind.Transaction, "transaction.transactionalId")]
+    public override async Task<V1.GroupsRejectResponse> Reject(V1.GroupsRejectRequest request, ServerCallContext context)
+    {
+        SettleRequest settle = new(request.Group, Settlement.Reject, Receipts(request.Receipts, request.Leases), Reason: request.HasReason ? request.Reason : null);
+        return new V1.GroupsRejectResponse { Results = { await SettleAsync(settle, context, request.Transaction) } };
+    }
+
+    [Needs(AccessActions.Consume, ResourceKind.Group)]
+    public override async Task<V1.GroupsSetVisibilityResponse> SetVisibility(V1.GroupsSetVisibilityRequest request, ServerCallContext context)
+    {
+        SettleRequest settle = new(request.Group, Settlement.Extend, Receipts(request.Receipts, request.Leases), TimeSpan.FromMilliseconds(request.VisibilityMs));
+        return new V1.GroupsSetVisibilityResponse { Results = { await SettleAsync(settle, context) } };
+    }
+
+    /// <exception cref="RpcException">The request as a whole is refused, or everything for one and the same reason.</exception>
+    private async Task<IEnumerable<V1.SettleResult>> SettleAsync(SettleRequest request, ServerCallContext context, V1.Transaction? transaction = null)
+    {
+        request = request with { Transaction = await transactions.EnterAsync(transaction, context.CancellationToken) };
+        IReadOnlyList<SettleOutcome> outcomes =
+            (await leasing.SettleAsync(context.GetHttpContext(), request, context.CancellationToken)).OrRefuse();
+        Error first = outcomes[0].Error;
+        if (first.Code != ErrorCode.None && outcomes.All(outcome => outcome.Error.Code == first.Code))
+        {
+            throw Refusal.Of(first);
+        }
+
+        return outcomes.Select(static outcome => outcome.Error.Code == ErrorCode.None
+            ? new V1.SettleResult { LeaseExpiresMs = Math.Max(0, outcome.LeaseExpiresAt.Value) }
+            : new V1.SettleResult { Error = (V1.ErrorCode)outcome.Error.Code, Detail = outcome.Error.Detail });
+    }
+
+    /// <summary>Those in text first, then the leases. What cannot be one is null, which the broker answers as unknown.</summary>
+    private static List<Receipt?> Receipts(RepeatedField<string> texts, RepeatedField<V1.PartitionLeases> leases)
+    {
+        List<Receipt?> receipts = [.. texts.Select(static text => Receipt.TryParse(text, out Receipt receipt) ? receipt : (Receipt?)null)];
+        foreach (V1.PartitionLeases partition in leases)
+        {
+            bool isPartition = TopicId.TryParse(partition.TopicId, out TopicId topic) && partition.Partition >= 0;
+            TopicPartition id = new(topic, new PartitionIndex(partition.Partition));
+            receipts.AddRange(partition.Leases.Select(lease => isPartition && lease is { FirstOffset: >= 0, Count: > 0 }
+                ? new Receipt(id, new Offset(lease.FirstOffset), lease.Count, lease.Delivery)
+                : (Receipt?)null));
+        }
+
+        return receipts;
+    }
+}

@@ -1,0 +1,85 @@
+using System.ComponentModel;
+using System.Text.Json;
+using GoQueue.Broker.Requests.Groups;
+using GoQueue.Core;
+using GoQueue.Metadata.Access;
+using GoQueue.Server.Protocols.Rest;
+using GoQueue.Server.Runtime;
+using GoQueue.Server.Security;
+using GoQueue.Server.Security.Tenants;
+
+namespace GoQueue.Server.Api.Groups;
+
+/// <summary><c>GET /v1/groups/{group}/leases</c>: who works on which messages, and for how long yet.</summary>
+internal sealed class LeasesEndpoint(RestContext rest, BrokerPorts broker)
+{
+    private const int Most = 1000;
+
+    public async Task HandleAsync(HttpContext context)
+    {
+        string name = RestContext.GroupOf(context);
+        if (!(await broker.Groups.DescribeAsync(name, context.RequestAborted)).TryGet(out GroupDescription? group, out Error error))
+        {
+            await Problem.WriteAsync(context, error);
+            return;
+        }
+
+        bool mayConsume = rest.Access.Decide(context.Caller(), AccessActions.Consume, ResourceKind.Group, name).IsAllowed;
+        List<LeaseAnswer> leases = [];
+        foreach (GroupPartition partition in group.Partitions.Where(partition => partition.InFlight > 0 && rest.Access.Shows(context, ResourceKind.Topic, partition.Topic)))
+        {
+            if (leases.Count < Most && (await broker.Groups.DescribeMessagesAsync(name, partition.Partition, Offset.Max(Offset.Zero, partition.Committed), partition.End, context.RequestAborted)).TryGet(out GroupMessages? messages, out _))
+            {
+                bool maySettle = mayConsume
+                    && rest.Access.Decide(context.Caller(), AccessActions.Consume, ResourceKind.Topic, partition.Topic).IsAllowed;
+                leases.AddRange(messages.InWork.Select(lease => new LeaseAnswer
+                {
+                    Topic = context.Shown(partition.Topic),
+                    Partition = partition.Partition.Partition.Value,
+                    Offset = lease.Range.First.Value,
+                    Messages = lease.Range.Count,
+                    Consumer = lease.Consumer,
+                    Attempt = lease.Attempt,
+                    MsLeft = lease.MillisLeft < 0 ? null : lease.MillisLeft,
+                    Receipt = maySettle ? new Receipt(partition.Partition, lease.Range.First, (int)lease.Range.Count, lease.Delivery).ToString() : null,
+                }));
+            }
+        }
+
+        context.Response.Headers.CacheControl = "no-store";
+        await JsonReply.SendAsync(context, StatusCodes.Status200OK, new LeasesAnswer { Leases = leases }, static (json, in answer) => JsonSerializer.Serialize(json, answer, RestJson.Strict.LeasesAnswer));
+    }
+}
+
+/// <summary>Answer of GET /v1/groups/{group}/leases.</summary>
+internal sealed record LeasesAnswer
+{
+    [Description("About the first 1000 of each partition.")]
+    public required IReadOnlyList<LeaseAnswer> Leases { get; init; }
+}
+
+/// <summary>Neighbouring messages that one consumer works on.</summary>
+internal sealed record LeaseAnswer
+{
+    public required string Topic { get; init; }
+
+    public required int Partition { get; init; }
+
+    [Description("Offset of the first message.")]
+    public required long Offset { get; init; }
+
+    public required long Messages { get; init; }
+
+    public required string Consumer { get; init; }
+
+    [Description("1 for the first delivery.")]
+    public required int Attempt { get; init; }
+
+    [Description("Time until the lease expires. Absent if the lease lasts as long as the consumer owns the partition.")]
+    public long? MsLeft { get; init; }
+
+    [Description(
+        "The consumer's receipt, shown to callers that may consume with the group. POST .../visibility with 0 releases the messages "
+        + "for redelivery.")]
+    public string? Receipt { get; init; }
+}

@@ -1,0 +1,199 @@
+using GoQueue.Broker.Requests.Groups;
+using GoQueue.Core;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Tenants;
+using GoQueue.Metadata.Topics;
+using GoQueue.Server.Runtime;
+using GoQueue.Server.Security;
+using GoQueue.Server.Security.Tenants;
+
+namespace GoQueue.Server.Api.Groups;
+
+/// <summary>
+/// Leasing and settling messages for the callers of every interface: checks what they ask for, hands out nothing that has outlived its time, and gives back
+/// what a caller that went away would have got.
+/// </summary>
+internal sealed class MessageLeasing(BrokerPorts broker, AccessGate access, QuotaGate quotas, TimeProvider time)
+{
+    public const int MaxMessages = 10_000;
+    public const int MaxReceipts = 10_000;
+    public const int MaxBytes = 32 << 20;
+    public const int MaxWaitMillis = 30_000;
+
+    public static readonly Error NotReceived = new(ErrorCode.InvalidArgument,
+        "received is malformed: send the value from the poll response unchanged");
+
+    /// <summary>Polls that find only expired messages before an empty answer lets the caller ask again.</summary>
+    private const int MaxEmptyPolls = 64;
+
+    /// <summary>The caller disposes the result. Codes: InvalidArgument and those of the port.</summary>
+    public async ValueTask<Result<PollResult>> PollAsync(HttpContext http, PollRequest request, CancellationToken callerGone)
+    {
+        if (await quotas.EnterAsync(http, QuotaResource.ReadRate, 0) is { } exceeded)
+        {
+            return exceeded;
+        }
+
+        Result<PollResult> polled = await PollAsync(request, callerGone);
+        await quotas.HaveReadAsync(http, polled.IsOk ? polled.Value.Partitions.Sum(static partition => partition.Slices.Sum(static slice => (long)slice.Length)) : 0);
+        if (!polled.TryGet(out PollResult? found, out _))
+        {
+            return polled;
+        }
+
+        // The credential or an ACL can end during the wait. A member also receives the topics of its group, which it may have no right to.
+        Error? refusal = access.RefuseAfterWait(http, AccessActions.Consume, ResourceKind.Group, request.Group);
+        foreach (PolledPartition partition in found.Partitions)
+        {
+            refusal ??= access.RefuseAfterWait(http, AccessActions.Consume, ResourceKind.Topic, partition.Topic);
+        }
+
+        if (refusal is not { } denied)
+        {
+            return polled;
+        }
+
+        await GiveBackAsync(request.Group, found);
+        found.Dispose();
+        return denied;
+    }
+
+    private async ValueTask<Result<PollResult>> PollAsync(PollRequest request, CancellationToken callerGone)
+    {
+        if (MistakeOf(request) is { } mistake)
+        {
+            return mistake;
+        }
+
+        long started = time.GetTimestamp();
+        for (int polls = 1; ; polls++)
+        {
+            TimeSpan left = request.MaxWait - time.GetElapsedTime(started);
+            Result<PollResult> polled = await broker.Groups.PollAsync(request with { MaxWait = left > TimeSpan.Zero ? left : TimeSpan.Zero }, callerGone);
+            if (!polled.TryGet(out PollResult? found, out _))
+            {
+                return polled;
+            }
+
+            PollResult living = await EndExpiredAsync(request.Group, found);
+            if (callerGone.IsCancellationRequested)
+            {
+                await GiveBackAsync(request.Group, living);
+                living.Dispose();
+                callerGone.ThrowIfCancellationRequested();
+            }
+
+            if (living.MessageCount > 0 || found.MessageCount == 0 || polls == MaxEmptyPolls)
+            {
+                return living;
+            }
+
+            living.Dispose();
+            request = request with { Received = request.Received is null ? null : living.Received };
+        }
+    }
+
+    /// <summary>How long messages that are returned rest. Codes: InvalidArgument when both are given.</summary>
+    /// <param name="delayMillis">Null: not given.</param>
+    /// <param name="deliverAt">Null: not given. By this node's clock.</param>
+    /// <returns>Null for the backoff of the topic.</returns>
+    public Result<TimeSpan?> RestOf(long? delayMillis, UnixMillis? deliverAt) =>
+        delayMillis is not null && deliverAt is not null ? new Error(ErrorCode.InvalidArgument,
+            "a delay and a delivery time are mutually exclusive: specify only one")
+        : deliverAt is { } at ? TimeSpan.FromMilliseconds(Math.Max(0, at.Value - UnixMillis.From(time).Value))
+        : delayMillis is { } delay ? TimeSpan.FromMilliseconds(delay)
+        : (TimeSpan?)null;
+
+    /// <summary>One outcome for each receipt, in order. Codes: InvalidArgument and those of the port.</summary>
+    public ValueTask<Result<IReadOnlyList<SettleOutcome>>> SettleAsync(
+        HttpContext http, SettleRequest request, CancellationToken cancellationToken) =>
+        (MistakeOf(request) ?? Authorize(http, ref request)) is { } error
+            ? new(error)
+            : broker.Groups.SettleAsync(request, cancellationToken);
+
+    /// <summary>For a caller that did not get its answer: the messages go to somebody else at once, and it does not count as a failure.</summary>
+    public async ValueTask GiveBackAsync(string group, PollResult polled)
+    {
+        Receipt?[] receipts = [.. polled.Partitions.SelectMany(partition => partition.Leases.Select(lease => (Receipt?)ReceiptOf(partition, lease)))];
+        if (receipts.Length > 0)
+        {
+            // What cannot be given back now comes back when its lease is over.
+            await broker.Groups.SettleAsync(new SettleRequest(group, Settlement.Extend, receipts, TimeSpan.Zero), CancellationToken.None);
+        }
+    }
+
+    public static Receipt ReceiptOf(PolledPartition partition, LeasedRange lease) => new(partition.Partition, lease.First, lease.Count, lease.Delivery);
+
+    /// <summary>
+    /// A receipt contains a topic id that the caller can choose freely, so each topic is authorized here. A receipt of a topic that this
+    /// node does not know cannot be authorized, and is replaced by null, for which the broker returns UnknownReceipt.
+    /// </summary>
+    private Error? Authorize(HttpContext http, ref SettleRequest request)
+    {
+        if (!access.IsOn)
+        {
+            return null;
+        }
+
+        MetadataImage image = broker.Image;
+        Receipt?[]? known = null;
+        TopicId? allowed = null;
+        for (int i = 0; i < request.Receipts.Count; i++)
+        {
+            if (request.Receipts[i]?.Partition.Topic is not { } id || id == allowed)
+            {
+                continue;
+            }
+
+            if (!image.TryGetTopic(id, out TopicImage? topic))
+            {
+                (known ??= [.. request.Receipts])[i] = null;
+                continue;
+            }
+
+            if (access.Refuse(http, AccessActions.Consume, ResourceKind.Topic, topic.Name) is { } denied)
+            {
+                return access.Shows(http, ResourceKind.Topic, topic.Name)
+                    ? denied
+                    : denied with { Detail = $"{http.Caller()} may not consume the topic of receipt {i + 1}" };
+            }
+
+            allowed = id;
+        }
+
+        request = known is null ? request : request with { Receipts = known };
+        return null;
+    }
+
+    private async ValueTask<PollResult> EndExpiredAsync(string group, PollResult polled)
+    {
+        UnixMillis now = UnixMillis.From(time);
+        List<Receipt?> expired = [];
+        PolledPartition[] living = [.. polled.Partitions.Select(partition => ExpiredMessages.TakeOut(partition, now, expired))];
+        if (expired.Count == 0)
+        {
+            return polled;
+        }
+
+        // What cannot be settled now is found expired again when its lease is over.
+        await broker.Groups.SettleAsync(new SettleRequest(group, Settlement.Expire, expired), CancellationToken.None);
+        return new PollResult(living) { Received = polled.Received }; // owns the buffers instead
+    }
+
+    private static Error? MistakeOf(PollRequest request) =>
+        request.Member is null && request.Topics is null or []
+            ? new Error(ErrorCode.InvalidArgument,
+                "the request specifies nothing to read: specify a topic, or the member and epoch from the join response")
+            : Outside("messages", request.MaxMessages, 1, MaxMessages)
+        ?? Outside("bytes", request.MaxBytes, 1, MaxBytes)
+        ?? Outside("ms of wait time", request.MaxWait.TotalMilliseconds, 0, MaxWaitMillis)
+        ?? Outside("ms of visibility timeout", request.Visibility?.TotalMilliseconds ?? 1, 1, TopicSettings.LongestLeaseMillis);
+
+    private static Error? MistakeOf(SettleRequest request) =>
+        Outside("receipts", request.Receipts.Count, 1, MaxReceipts)
+        ?? Outside("milliseconds", request.Delay?.TotalMilliseconds ?? 0, 0, TopicSettings.LongestLeaseMillis);
+
+    private static Error? Outside(string what, double value, int least, int most) =>
+        value >= least && value <= most ? null : new Error(ErrorCode.InvalidArgument, $"{value} {what}: use {least} to {most}");
+}

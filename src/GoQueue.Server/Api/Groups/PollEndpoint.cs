@@ -1,0 +1,178 @@
+using System.Text.Json;
+using GoQueue.Broker.Requests.Groups;
+using GoQueue.Core;
+using GoQueue.Metadata.Groups;
+using GoQueue.Server.Protocols.Rest;
+using GoQueue.Server.Protocols.Rest.Json;
+using GoQueue.Server.Security.Tenants;
+
+namespace GoQueue.Server.Api.Groups;
+
+/// <summary><c>POST /v1/groups/{group}/poll</c>: leases messages, waiting for the first when asked to. A caller that does not take its answer leaves no leases.</summary>
+internal sealed class PollEndpoint(RestContext rest, MessageLeasing leasing, LongPolls polls)
+{
+    private const int DefaultMessages = 10;
+    private const int DefaultBytes = 1 << 20;
+
+    /// <summary>Bytes that are written before the caller must have taken those before them; one batch may go beyond.</summary>
+    private const int FlushBytes = 64 << 10;
+
+    public async Task HandleAsync(HttpContext context)
+    {
+        if (await rest.ReadAsync(context, RestJson.Strict.PollBody) is not { } body)
+        {
+            return;
+        }
+
+        if (!ToRequest(context, body).TryGet(out PollRequest? request, out Error error)
+            || !(await PollAsync(context, request)).TryGet(out PollResult? polled, out error))
+        {
+            await Problem.WriteAsync(context, error);
+            return;
+        }
+
+        using (polled)
+        {
+            try
+            {
+                await WriteAsync(context, polled, isMember: request.Member is not null);
+            }
+            catch (Exception)
+            {
+                await leasing.GiveBackAsync(request.Group, polled);
+                throw;
+            }
+        }
+    }
+
+    private static Result<PollRequest> ToRequest(HttpContext context, PollBody body)
+    {
+        List<string> wrong = [];
+        GroupStart? start = EnumText.Read<GroupStart>("start", body.Start, wrong);
+        GroupOrder? order = EnumText.Read<GroupOrder>("order", body.Order, wrong);
+        if (body.Topic is not null && body.Topics is not null)
+        {
+            wrong.Add("topic and topics are mutually exclusive");
+        }
+
+        if (body.Member is null != body.Epoch is null)
+        {
+            wrong.Add("member and epoch must be specified together");
+        }
+
+        if (body.Member is null && (body.Resume == true || body.Received is not null))
+        {
+            wrong.Add("received and resume apply only to group members; other consumers get a redelivery when a lease expires");
+        }
+
+        ReceivedDeliveries? received = null;
+        if (body.Received is { } text && !ReceivedDeliveries.TryParse(text, out received))
+        {
+            wrong.Add(MessageLeasing.NotReceived.Detail);
+        }
+
+        if (wrong.Count > 0)
+        {
+            return new Error(ErrorCode.InvalidArgument, string.Join("; ", wrong));
+        }
+
+        return new PollRequest(
+            RestContext.GroupOf(context),
+            body.Member is not null ? null : body.Topic is { } topic ? [topic] : body.Topics?.Select(static name => name ?? string.Empty).ToArray(),
+            body.Max ?? DefaultMessages,
+            body.MaxBytes ?? DefaultBytes,
+            TimeSpan.FromMilliseconds(body.WaitMs ?? 0),
+            body.VisibilityMs is { } visibility ? TimeSpan.FromMilliseconds(visibility) : null)
+        {
+            Start = start ?? GroupStart.Earliest,
+            Order = order,
+            Consumer = body.Consumer ?? GroupMapping.HostOf(context),
+            IsResumed = body.Resume ?? false,
+            Received = received,
+            Member = body.Member is { } member ? new MemberIdentity(member, body.Epoch!.Value) : null,
+        };
+    }
+
+    private async Task<Result<PollResult>> PollAsync(HttpContext context, PollRequest request)
+    {
+        bool waits = request.MaxWait > TimeSpan.Zero && polls.TryEnter();
+        using CancellationTokenSource gone = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, rest.Node.Draining);
+        try
+        {
+            return await leasing.PollAsync(context, waits || request.MaxWait < TimeSpan.Zero ? request : request with { MaxWait = TimeSpan.Zero }, gone.Token);
+        }
+        catch (OperationCanceledException) when (rest.Node.Draining.IsCancellationRequested && !context.RequestAborted.IsCancellationRequested)
+        {
+            return new PollResult([]); // the node stops; the next poll goes to another one
+        }
+        finally
+        {
+            if (waits)
+            {
+                polls.Leave();
+            }
+        }
+    }
+
+    private async Task WriteAsync(HttpContext context, PollResult polled, bool isMember)
+    {
+        context.Response.ContentType = "application/json";
+        using Utf8JsonWriter json = new(context.Response.BodyWriter, JsonReply.WriterOptions);
+        long flushed = 0;
+        json.WriteStartObject();
+        json.WriteStartArray("messages"u8);
+        foreach (PolledPartition partition in polled.Partitions)
+        {
+            LeasedMessagesWriter messages = new(json, partition with { Topic = context.Shown(partition.Topic) });
+            foreach (BufferSlice slice in partition.Slices)
+            {
+                for (int at = 0; at < slice.Length;)
+                {
+                    at += messages.WriteFirst(slice.Span[at..]);
+                    if (json.BytesCommitted + json.BytesPending - flushed > FlushBytes)
+                    {
+                        json.Flush();
+                        flushed = json.BytesCommitted;
+                        await FlushAsync(context);
+                    }
+                }
+            }
+        }
+
+        json.WriteEndArray();
+        WriteRanges(context, json, polled);
+        if (isMember)
+        {
+            json.WriteString("received"u8, polled.Received.ToString());
+        }
+
+        json.WriteEndObject();
+        json.Flush();
+        await FlushAsync(context);
+    }
+
+    /// <summary>Neighbours that were leased together have one receipt more, which settles them all.</summary>
+    private static void WriteRanges(HttpContext context, Utf8JsonWriter json, PollResult polled)
+    {
+        json.WriteStartArray("ranges"u8);
+        foreach (PolledPartition partition in polled.Partitions)
+        {
+            string topic = context.Shown(partition.Topic);
+            foreach (LeasedRange lease in partition.Leases)
+            {
+                json.WriteStartObject();
+                json.WriteString("topic"u8, topic);
+                json.WriteNumber("partition"u8, partition.Partition.Partition.Value);
+                json.WriteNumber("firstOffset"u8, lease.First.Value);
+                json.WriteNumber("count"u8, lease.Count);
+                json.WriteString("receipt"u8, MessageLeasing.ReceiptOf(partition, lease).ToString());
+                json.WriteEndObject();
+            }
+        }
+
+        json.WriteEndArray();
+    }
+
+    private ValueTask FlushAsync(HttpContext context) =>
+        SlowCaller.TakesAsync(context, context.Response.BodyWriter.FlushAsync(context.RequestAborted), rest.Limits.WriteTimeout, rest.Time);
+}

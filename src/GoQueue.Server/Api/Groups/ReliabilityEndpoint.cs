@@ -1,0 +1,92 @@
+using System.ComponentModel;
+using System.Text.Json;
+using GoQueue.Broker.Requests;
+using GoQueue.Broker.Requests.Groups;
+using GoQueue.Core;
+using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Topics;
+using GoQueue.Server.Protocols.Rest;
+using GoQueue.Server.Runtime;
+using GoQueue.Server.Security.Tenants;
+
+namespace GoQueue.Server.Api.Groups;
+
+/// <summary><c>GET /v1/reliability/stats</c>: what groups have before them, by topic. Asks the leaders of every partition that a group reads.</summary>
+internal sealed class ReliabilityEndpoint(RestContext rest, BrokerPorts broker)
+{
+    public async Task HandleAsync(HttpContext context)
+    {
+        if (!(await broker.Groups.ListAsync(context.RequestAborted)).TryGet(out IReadOnlyList<GroupSummary>? all, out Error error))
+        {
+            await Problem.WriteAsync(context, error);
+            return;
+        }
+
+        SortedDictionary<string, List<GroupReliability>> byTopic = new(StringComparer.Ordinal);
+        foreach (GroupSummary summary in all.Where(group => rest.Access.Shows(context, ResourceKind.Group, group.Group)))
+        {
+            if ((await broker.Groups.DescribeAsync(summary.Group, context.RequestAborted)).TryGet(out GroupDescription? group, out _)) // else it was deleted meanwhile
+            {
+                foreach (IGrouping<string, GroupPartition> topic in group.Partitions.Where(partition => rest.Access.Shows(context, ResourceKind.Topic, partition.Topic)).GroupBy(static partition => partition.Topic))
+                {
+                    int inFlight = topic.Sum(static partition => partition.InFlight);
+                    byTopic.TryAdd(topic.Key, []);
+                    byTopic[topic.Key].Add(new GroupReliability { Group = context.Shown(group.Group), Ready = topic.Sum(static partition => partition.Lag) - inFlight, InFlight = inFlight });
+                }
+            }
+        }
+
+        List<TopicReliability> topics = [];
+        foreach ((string topic, List<GroupReliability> readers) in byTopic)
+        {
+            topics.Add(new TopicReliability
+            {
+                Topic = context.Shown(topic),
+                Ready = readers.Sum(static group => group.Ready),
+                InFlight = readers.Sum(static group => group.InFlight),
+                DeadLetters = await CountAsync(DeadLetterTopic.Of(topic), context.RequestAborted),
+                Groups = readers,
+            });
+        }
+
+        await JsonReply.SendAsync(
+            context, StatusCodes.Status200OK, new ReliabilityAnswer { Topics = topics }, static (json, in answer) => JsonSerializer.Serialize(json, answer, RestJson.Strict.ReliabilityAnswer));
+    }
+
+    /// <summary>Letters that were not sent again; what cannot be reached now is not counted.</summary>
+    private async Task<long> CountAsync(string letters, CancellationToken cancellationToken) =>
+        (await broker.Groups.DescribeAsync(letters, letters, cancellationToken)).TryGet(out IReadOnlyList<GroupPartition>? places, out _) ? places.Sum(static place => place.Lag) : 0;
+}
+
+/// <summary>Answer of GET /v1/reliability/stats.</summary>
+internal sealed record ReliabilityAnswer
+{
+    public required IReadOnlyList<TopicReliability> Topics { get; init; }
+}
+
+/// <summary>What is under way in a topic.</summary>
+internal sealed record TopicReliability
+{
+    public required string Topic { get; init; }
+
+    [Description("Messages waiting for delivery, summed over all groups.")]
+    public required long Ready { get; init; }
+
+    [Description("Messages that are leased.")]
+    public required long InFlight { get; init; }
+
+    [Description("Dead-lettered messages that have not been redriven.")]
+    public required long DeadLetters { get; init; }
+
+    public required IReadOnlyList<GroupReliability> Groups { get; init; }
+}
+
+/// <summary>What is under way for one group.</summary>
+internal sealed record GroupReliability
+{
+    public required string Group { get; init; }
+
+    public required long Ready { get; init; }
+
+    public required long InFlight { get; init; }
+}

@@ -1,0 +1,108 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using GoQueue.Broker.Requests.Groups;
+using GoQueue.Core;
+using GoQueue.Server.Api.Publishing.Rest;
+using GoQueue.Server.Protocols.Rest;
+
+namespace GoQueue.Server.Api.Groups;
+
+/// <summary>
+/// <c>ack</c>, <c>nack</c>, <c>reject</c> and <c>visibility</c> of a group: 200 when every receipt holds, 207 when some do, the problem of the first when none
+/// does.
+/// </summary>
+internal sealed class SettleEndpoints(RestContext rest, MessageLeasing leasing)
+{
+    public Task AckAsync(HttpContext context) =>
+        SettleAsync(context, RestJson.Strict.AckBody, static (group, body, receipts) => new SettleRequest(group, Settlement.Acknowledge, receipts));
+
+    public async Task NackAsync(HttpContext context)
+    {
+        if (await rest.ReadAsync(context, RestJson.Strict.NackBody) is not { } body)
+        {
+            return;
+        }
+
+        UnixMillis at = default;
+        if (body.DeliverAt is { } text && DeliveryTimes.WhyNotInstant(text, out at) is { } wrong)
+        {
+            await Problem.WriteAsync(context, ErrorCode.InvalidArgument, $"deliverAt {wrong}");
+        }
+        else if (!leasing.RestOf(body.DelayMs, body.DeliverAt is null ? null : at).TryGet(out TimeSpan? rests, out Error error))
+        {
+            await Problem.WriteAsync(context, error);
+        }
+        else
+        {
+            await SettleAsync(context, body.Receipts, receipts => new SettleRequest(RestContext.GroupOf(context), Settlement.Return, receipts, rests, body.Reason));
+        }
+    }
+
+    public Task RejectAsync(HttpContext context) =>
+        SettleAsync(context, RestJson.Strict.RejectBody, static (group, body, receipts) => new SettleRequest(group, Settlement.Reject, receipts, Reason: body.Reason));
+
+    public Task ExtendAsync(HttpContext context) =>
+        SettleAsync(context, RestJson.Strict.VisibilityBody, static (group, body, receipts) => new SettleRequest(group, Settlement.Extend, receipts, TimeSpan.FromMilliseconds(body.VisibilityMs)));
+
+    private async Task SettleAsync<T>(HttpContext context, JsonTypeInfo<T> type, Func<string, T, IReadOnlyList<Receipt?>, SettleRequest> toRequest)
+        where T : AckBody
+    {
+        if (await rest.ReadAsync(context, type) is not { } body)
+        {
+            return;
+        }
+
+        await SettleAsync(context, body.Receipts, receipts => toRequest(RestContext.GroupOf(context), body, receipts));
+    }
+
+    /// <summary>Settles and answers.</summary>
+    public async Task SettleAsync(HttpContext context, IReadOnlyList<string> texts, Func<IReadOnlyList<Receipt?>, SettleRequest> toRequest)
+    {
+        Receipt?[] receipts = [.. texts.Select(static text => Receipt.TryParse(text, out Receipt receipt) ? receipt : (Receipt?)null)];
+        Result<IReadOnlyList<SettleOutcome>> settled = await leasing.SettleAsync(context, toRequest(receipts), context.RequestAborted);
+        if (!settled.TryGet(out IReadOnlyList<SettleOutcome>? outcomes, out Error error))
+        {
+            await Problem.WriteAsync(context, error);
+            return;
+        }
+
+        int failed = outcomes.Count(static outcome => outcome.Error.Code != ErrorCode.None);
+        if (failed == outcomes.Count)
+        {
+            await Problem.WriteAsync(context, outcomes[0].Error);
+            return;
+        }
+
+        await JsonReply.SendAsync(
+            context,
+            failed == 0 ? StatusCodes.Status200OK : StatusCodes.Status207MultiStatus,
+            (Receipts: texts, Outcomes: outcomes, Failed: failed),
+            static (json, in answer) => Write(json, answer.Receipts, answer.Outcomes, answer.Failed));
+    }
+
+    private static void Write(Utf8JsonWriter json, IReadOnlyList<string> receipts, IReadOnlyList<SettleOutcome> outcomes, int failed)
+    {
+        json.WriteStartObject();
+        json.WriteStartArray("results"u8);
+        for (int i = 0; i < receipts.Count; i++)
+        {
+            SettleOutcome outcome = outcomes[i];
+            json.WriteStartObject();
+            json.WriteString("receipt"u8, receipts[i]);
+            if (outcome.Error.Code != ErrorCode.None)
+            {
+                Problem.WriteShort(json, outcome.Error);
+            }
+            else if (outcome.LeaseExpiresAt.Value > 0)
+            {
+                json.WriteNumber("leaseExpiresAt"u8, outcome.LeaseExpiresAt.Value);
+            }
+
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
+        json.WriteNumber("failed"u8, failed);
+        json.WriteEndObject();
+    }
+}

@@ -1,0 +1,68 @@
+using GoQueue.Core;
+using GoQueue.Metadata.Tenants;
+using GoQueue.Server.Configuration;
+using GoQueue.Server.Protocols.Connections;
+using GoQueue.Server.Security;
+using GoQueue.Server.Security.Tenants;
+using V1 = GoQueue.Contracts.V1;
+
+namespace GoQueue.Server.Api.Node;
+
+/// <summary>The connections of clients in the messages of the protocol; for REST and gRPC alike.</summary>
+internal sealed class ConnectionAdmin(ServerOptions options, OpenConnections connections)
+{
+    public const int MostAtOnce = 10_000;
+
+    private const int UsualLimit = 1000;
+
+    /// <summary>Codes: InvalidArgument.</summary>
+    public Result<V1.ListConnectionsResponse> List(HttpContext http, V1.ListConnectionsRequest request)
+    {
+        if (request.Limit is < 0 or > MostAtOnce)
+        {
+            return new Error(ErrorCode.InvalidArgument, $"limit must be 0 to {MostAtOnce}, not {request.Limit}");
+        }
+
+        IReadOnlyList<ClientConnection> open = ForeignNames.For(http) is null
+            ? connections.List()
+            : [.. connections.List().Where(static connection => connection.Tenant == TenantName.Default)];
+        V1.ListConnectionsResponse response = new() { Node = options.NodeId.Value, Total = open.Count };
+        response.Connections.AddRange(open.Take(request.Limit == 0 ? UsualLimit : request.Limit).Select(ToWire));
+        return response;
+    }
+
+    private static V1.ClientConnection ToWire(ClientConnection connection)
+    {
+        V1.ClientConnection answer = new()
+        {
+            Listener = connection.Listener switch
+            {
+                ListenerKind.Http => V1.ConnectionListener.Http,
+                ListenerKind.Grpc => V1.ConnectionListener.Grpc,
+                ListenerKind.Kafka => V1.ConnectionListener.Kafka,
+                _ => V1.ConnectionListener.Metrics,
+            },
+            Address = connection.Remote?.ToString() ?? string.Empty,
+            SinceMs = connection.Since.ToUnixTimeMilliseconds(),
+            Requests = connection.Requests,
+            Subscriptions = connection.Subscriptions,
+        };
+        if (connection.Client is { } client)
+        {
+            answer.Client = client;
+        }
+
+        if (connection.User is { } user)
+        {
+            answer.User = user;
+        }
+
+        if (connection.Traffic is { } traffic)
+        {
+            answer.ReceivedBytes = traffic.Received;
+            answer.SentBytes = traffic.Acknowledged;
+        }
+
+        return answer;
+    }
+}

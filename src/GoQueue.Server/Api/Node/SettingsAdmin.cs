@@ -1,0 +1,120 @@
+using GoQueue.Broker.Requests;
+using GoQueue.Core;
+using GoQueue.Metadata.Commands;
+using GoQueue.Metadata.Settings;
+using GoQueue.Server.Api.Plans;
+using GoQueue.Server.Configuration;
+using GoQueue.Server.Runtime;
+using V1 = GoQueue.Contracts.V1;
+
+namespace GoQueue.Server.Api.Node;
+
+/// <summary>What is in force on this node, and changes for all or for one, in the messages of the protocol; for REST and gRPC alike.</summary>
+internal sealed class SettingsAdmin(BrokerPorts broker, ActPlans plans, NodeSettings settings)
+{
+    /// <summary>Codes: InvalidArgument for a key that is unknown.</summary>
+    public Result<V1.ListSettingsResponse> List(V1.ListSettingsRequest request)
+    {
+        SettingsInForce now = settings.InForce;
+        foreach (string key in request.Keys)
+        {
+            if (OptionCatalog.Find(key) is null && !now.Problems.ContainsKey(key))
+            {
+                return new Error(ErrorCode.InvalidArgument, SettingsInForce.ProblemOf(key, null)!);
+            }
+        }
+
+        V1.ListSettingsResponse response = new() { Node = settings.Node.Value };
+        response.Settings.AddRange(SettingMapping.ToWire(now, request.Keys));
+        return response;
+    }
+
+    /// <summary>Codes: InvalidArgument, UnknownNode, PreconditionFailed, and those of the metadata log.</summary>
+    public async ValueTask<Result<V1.AlterSettingsResponse>> AlterAsync(V1.AlterSettingsRequest request, CancellationToken cancellationToken)
+    {
+        NodeId? node = request.HasNode ? new NodeId(request.Node) : null;
+        List<SettingChange> changes = [.. request.Set.Select(static each => new SettingChange(each.Key, each.Value)), .. request.Unset.Select(static key => new SettingChange(key, null))];
+        Result<V1.Plan?> ran = broker.IfOpen is not null && Refuse(node, changes) is { } wrong ? wrong : await plans.RunAsync(request, acts => DecideAsync(acts.Cluster, node, changes, cancellationToken), cancellationToken);
+        if (!ran.TryGet(out V1.Plan? plan, out Error error))
+        {
+            return error;
+        }
+
+        V1.AlterSettingsResponse response = new() { Node = settings.Node.Value, Plan = plan };
+        if (plan is null)
+        {
+            settings.Take(broker.Image);
+            response.Settings.AddRange(SettingMapping.ToWire(settings.InForce, [.. changes.Select(static change => change.Key)]));
+        }
+
+        return response;
+    }
+
+    private static async ValueTask<Error?> DecideAsync(IClusterRequests cluster, NodeId? node, List<SettingChange> changes, CancellationToken cancellationToken)
+    {
+        // The metadata has a field of its own for this one.
+        int rate = changes.FindIndex(static change => change.Key == OptionCatalog.ReassignmentRate.Key);
+        if (rate >= 0)
+        {
+            long bytesPerSecond = changes[rate].Value is { } text ? OptionCatalog.ReassignmentRate.Parse(text) : 0;
+            if (await cluster.SetReassignmentRateAsync(bytesPerSecond, cancellationToken) is { } refused)
+            {
+                return refused;
+            }
+        }
+
+        SettingChange[] others = [.. changes.Where((_, i) => i != rate)];
+        return others.Length == 0 ? null : await cluster.AlterSettingsAsync(node, others, cancellationToken);
+    }
+
+    private Error? Refuse(NodeId? node, List<SettingChange> changes)
+    {
+        List<string> mistakes = [];
+        foreach (SettingChange change in changes)
+        {
+            // What a newer program has set can be taken away.
+            bool isStray = change.Value is null && settings.InForce.Problems.ContainsKey(change.Key);
+            if (!isStray && SettingsInForce.ProblemOf(change.Key, change.Value) is { } problem)
+            {
+                mistakes.Add(problem);
+            }
+            else if (node is not null && OptionCatalog.Find(change.Key) is { IsOfCluster: true })
+            {
+                mistakes.Add($"{change.Key} is a cluster-wide setting: set it without specifying a node");
+            }
+        }
+
+        if (changes.CountBy(static change => change.Key, StringComparer.Ordinal).FirstOrDefault(static count => count.Value > 1).Key is { } twice)
+        {
+            mistakes.Add($"{twice} is specified twice");
+        }
+
+        if (changes.Count == 0)
+        {
+            mistakes.Add("the request contains no setting to set or unset");
+        }
+
+        if (mistakes.Count == 0 && (node is null || node == settings.Node))
+        {
+            mistakes.AddRange(Clashes(node, changes));
+        }
+
+        return mistakes.Count == 0 ? null : new Error(ErrorCode.InvalidArgument, string.Join("; ", mistakes));
+    }
+
+    /// <summary>What would not be in force on this node, because it does not fit its other settings. Those of other nodes are known to them alone.</summary>
+    private IEnumerable<string> Clashes(NodeId? node, List<SettingChange> changes)
+    {
+        Dictionary<(NodeId?, string), StoredSetting> kept = KeptSettings.Of(broker.Image).ToDictionary(static setting => (setting.Node, setting.Key));
+        foreach (SettingChange change in changes)
+        {
+            kept.Remove((node, change.Key));
+            if (change.Value is not null)
+            {
+                kept.Add((node, change.Key), new StoredSetting(node, change.Key, change.Value));
+            }
+        }
+
+        return settings.With(kept.Values).Problems.Where(problem => settings.InForce.Problems.GetValueOrDefault(problem.Key) != problem.Value).Select(static problem => problem.Value);
+    }
+}

@@ -1,0 +1,96 @@
+using GoQueue.Core;
+using GoQueue.Metadata.Settings;
+using GoQueue.Server.Configuration;
+
+namespace GoQueue.Server.Api.Node;
+
+/// <summary>What holds on a node. Immutable.</summary>
+/// <param name="Problems">By key: why what the cluster keeps is not in force here.</param>
+internal sealed record SettingsInForce(EffectiveConfiguration Values, IReadOnlyDictionary<string, string> Problems)
+{
+    /// <summary>
+    /// Puts what the cluster keeps above what the node was given. What this program does not know, or what does not fit the rest of the node's own configuration, is left
+    /// out and told: a node runs on with what it has.
+    /// </summary>
+    public static SettingsInForce Of(EffectiveConfiguration given, IEnumerable<StoredSetting> stored, NodeId self)
+    {
+        Dictionary<string, string> problems = new(StringComparer.Ordinal);
+        List<GivenValue> open = [];
+        foreach (StoredSetting setting in stored.Where(setting => setting.Node is null || setting.Node == self).OrderBy(static setting => setting.Node is not null))
+        {
+            if (ProblemOf(setting.Key, setting.Value) is { } problem)
+            {
+                problems[setting.Key] = problem;
+            }
+            else
+            {
+                open.Add(new GivenValue(setting.Key, setting.Value, setting.Node is null ? OptionSource.Cluster : OptionSource.Node));
+            }
+        }
+
+        // Two that only fit together may come in any order: goes round until none of the rest fits.
+        EffectiveConfiguration values = given;
+        while (open.Count > 0)
+        {
+            EffectiveConfiguration all = Above(values, open);
+            if (Mistakes(all).Count == 0)
+            {
+                return new SettingsInForce(all, problems);
+            }
+
+            int before = open.Count;
+            foreach (GivenValue each in open.ToArray())
+            {
+                EffectiveConfiguration one = Above(values, [each]);
+                if (Mistakes(one) is [{ } mistake, ..])
+                {
+                    problems[each.Key] = mistake;
+                }
+                else
+                {
+                    values = one;
+                    problems.Remove(each.Key);
+                    open.Remove(each);
+                }
+            }
+
+            if (open.Count == before)
+            {
+                break;
+            }
+        }
+
+        return new SettingsInForce(values, problems);
+    }
+
+    /// <summary>Why this cannot be set while nodes run; null when it can.</summary>
+    public static string? ProblemOf(string key, string? value)
+    {
+        if (OptionCatalog.Find(key) is not { } option)
+        {
+            return $"{key}: there is no such option{(OptionCatalog.Nearest(key) is { } nearest ? $"; did you mean {nearest}?" : "; `goqueue config describe` lists them")}";
+        }
+
+        return !option.ChangesWhileRunning
+            ? $"{key} requires a restart: set it on each node as a flag, as {option.EnvironmentName} or in the configuration file"
+            : value is not null && !option.Accepts(value) ? $"{key} = '{value}': expected {option.Allowed}" : null;
+    }
+
+    private static EffectiveConfiguration Above(EffectiveConfiguration below, IEnumerable<GivenValue> values)
+    {
+        EffectiveConfiguration all = below.Copy();
+        foreach (GivenValue value in values)
+        {
+            all.Override(value);
+        }
+
+        return all;
+    }
+
+    private static List<string> Mistakes(EffectiveConfiguration values)
+    {
+        List<string> mistakes = [];
+        ConfigurationLoader.CheckTogether(values, mistakes);
+        return mistakes;
+    }
+}

@@ -1,0 +1,145 @@
+using System.Security.Cryptography;
+using System.Text;
+using GoQueue.Broker.Planning;
+using GoQueue.Core;
+using GoQueue.Metadata.Planning;
+using GoQueue.Server.Runtime;
+using GoQueue.Server.Security.Audit;
+using V1 = GoQueue.Contracts.V1;
+
+namespace GoQueue.Server.Api.Plans;
+
+/// <summary>
+/// Runs dangerous acts as their requests say: shows a plan, does exactly what a plan has shown, or does it at once; for REST and gRPC alike (docs/adr/0052-one-way-to-plan.md). A plan is known by a digest of its
+/// changes, so no node keeps it and each can compare it.
+/// </summary>
+internal sealed class ActPlans(BrokerPorts broker)
+{
+    private const int IdBytes = 8;
+
+    /// <summary>An act on the metadata. The plan, or null when it is done. Codes: those of the act, PreconditionFailed, MetadataUnavailable.</summary>
+    /// <param name="act">Goes by nothing but what it is given. Null when it is done.</param>
+    /// <param name="isBasedOnImage">It writes back a part of what it reads: also without a plan it is done anew when somebody else has changed something meanwhile.</param>
+    public async ValueTask<Result<V1.Plan?>> RunAsync(V1.IPlannedRequest request, Func<ActPorts, ValueTask<Error?>> act, CancellationToken cancellationToken, bool isBasedOnImage = false)
+    {
+        bool isPlanned = request.DryRun || request.Plan.Length > 0;
+        if (broker.IfOpen is not { Cluster: { } cluster } running || (isPlanned && running.Acts is null))
+        {
+            return new Error(ErrorCode.MetadataUnavailable, "this node has not joined a cluster yet; retry shortly");
+        }
+
+        if (!isPlanned && (!isBasedOnImage || running.Acts is null))
+        {
+            return await act(new ActPorts(broker.Image, cluster, running.Schemas, running.Topics)) is { } refused ? refused : (V1.Plan?)null;
+        }
+
+        PlannedActs acts = running.Acts!;
+        if (request.DryRun)
+        {
+            return (await acts.TryAsync(act, cancellationToken)).TryGet(out IReadOnlyList<PlannedChange>? changes, out Error error) ? ToWire(changes) : error;
+        }
+
+        IReadOnlyList<PlannedChange> compared = [];
+        Error? failed = await acts.DoAsync(
+            act,
+            changes =>
+            {
+                compared = changes;
+                return isPlanned ? Refuse(request, changes) : null;
+            },
+            cancellationToken);
+        return failed is { } why ? why : Done(compared);
+    }
+
+    /// <summary>The same of an act with an answer.</summary>
+    public async ValueTask<Result<Planned<T>>> RunAsync<T>(V1.IPlannedRequest request, Func<ActPorts, ValueTask<Result<T>>> act, CancellationToken cancellationToken, bool isBasedOnImage = false)
+        where T : class
+    {
+        T? answer = null;
+        Result<V1.Plan?> ran = await RunAsync(
+            request,
+            async acts =>
+            {
+                Result<T> done = await act(acts);
+                answer = done.IsOk ? done.Value : null;
+                return done.IsOk ? null : done.Error;
+            },
+            cancellationToken,
+            isBasedOnImage);
+        return ran.TryGet(out V1.Plan? plan, out Error error) ? new Planned<T>(plan, plan is null ? answer : null) : error;
+    }
+
+    /// <summary>Any other act, compared just before it is done.</summary>
+    /// <param name="look">What it would change.</param>
+    /// <param name="act">None when it is done.</param>
+    public static async ValueTask<Result<V1.Plan?>> RunAsync(V1.IPlannedRequest request, Func<ValueTask<Result<IReadOnlyList<PlannedChange>>>> look, Func<ValueTask<Error>> act)
+    {
+        IReadOnlyList<PlannedChange>? changes = [];
+        if (request.DryRun || request.Plan.Length > 0)
+        {
+            if (!(await look()).TryGet(out changes, out Error error))
+            {
+                return error;
+            }
+
+            if (request.DryRun)
+            {
+                return ToWire(changes);
+            }
+
+            if (Refuse(request, changes) is { } other)
+            {
+                return other;
+            }
+        }
+
+        return await act() is { Code: not ErrorCode.None } failed ? failed : Done(changes);
+    }
+
+    /// <summary>Null when it is done.</summary>
+    public static async ValueTask<Error?> RefusalOf(ValueTask<Error> act) => await act is { Code: not ErrorCode.None } refused ? refused : (Error?)null;
+
+    /// <summary>No plan, which says that it is done; the audit log has what changed.</summary>
+    private static Result<V1.Plan?> Done(IReadOnlyList<PlannedChange> changes)
+    {
+        AuditTrail.Changed(changes);
+        return (V1.Plan?)null;
+    }
+
+    private static Error? Refuse(V1.IPlannedRequest request, IReadOnlyList<PlannedChange> changes) => IdOf(changes) == request.Plan ? null
+        : new Error(ErrorCode.PreconditionFailed,
+            $"the operation no longer matches plan {request.Plan}, so nothing was changed: repeat the dry run to get a new plan");
+
+    private static V1.Plan ToWire(IReadOnlyList<PlannedChange> changes)
+    {
+        V1.Plan plan = new() { Id = IdOf(changes) };
+        foreach (PlannedChange change in changes)
+        {
+            V1.PlannedChange wire = new() { What = change.What };
+            if (change.From is { } from)
+            {
+                wire.From = from;
+            }
+
+            if (change.To is { } to)
+            {
+                wire.To = to;
+            }
+
+            plan.Changes.Add(wire);
+        }
+
+        return plan;
+    }
+
+    private static string IdOf(IReadOnlyList<PlannedChange> changes)
+    {
+        StringBuilder text = new();
+        foreach (PlannedChange change in changes)
+        {
+            text.Append(change.What).Append('\0').Append(change.From ?? "\u0001").Append('\0').Append(change.To ?? "\u0001").Append('\n');
+        }
+
+        return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text.ToString())).AsSpan(0, IdBytes));
+    }
+}

@@ -1,0 +1,101 @@
+using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Requests;
+using GoQueue.Core;
+using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Tenants;
+using GoQueue.Server.Configuration;
+using GoQueue.Server.Protocols.Grpc;
+using GoQueue.Server.Protocols.Routing;
+using GoQueue.Server.Runtime;
+using GoQueue.Server.Security;
+using GoQueue.Server.Security.Tenants;
+using Grpc.Core;
+using Microsoft.Extensions.ObjectPool;
+
+namespace GoQueue.Server.Api.Publishing.Grpc;
+
+/// <summary><c>Publish</c> and <c>PublishStream</c>. What was read and what is answered are one object, which goes back to its pool once the answer is written.</summary>
+internal sealed class PublishMethods(ITopicRequests topics, AccessGate gate, IPartitionRoutes partitions, IMetadataView metadata, GrpcLimits limits, CallWatchdog watchdog, QuotaGate quotas, CountRefusal count, TimeProvider time)
+{
+    private const int PooledPublishes = 64;
+    private const int PooledBatches = 1024;
+
+    private readonly ObjectPool<UnaryPublish> publishes = new DefaultObjectPool<UnaryPublish>(new DefaultPooledObjectPolicy<UnaryPublish>(), PooledPublishes);
+    private readonly ObjectPool<PendingBatch> batches = new DefaultObjectPool<PendingBatch>(new DefaultPooledObjectPolicy<PendingBatch>(), PooledBatches);
+    private readonly MovedMessages moved = new(partitions, metadata, time);
+    private uint spread;
+
+    public ServerServiceDefinition Definition => ServerServiceDefinition.CreateBuilder()
+        .AddMethod(HotMethod.Of<UnaryPublish, UnaryPublish>(MethodType.Unary, "Publish", Read, Write), PublishAsync)
+        .AddMethod(HotMethod.Of<PendingBatch, PendingBatch>(MethodType.DuplexStreaming, "PublishStream", ReadBatch, WriteBatch), PublishStreamAsync)
+        .Build();
+
+    private UnaryPublish Read(DeserializationContext message)
+    {
+        UnaryPublish publish = publishes.Get();
+        publish.Take(message.PayloadAsReadOnlySequence());
+        return publish;
+    }
+
+    private void Write(UnaryPublish publish, SerializationContext message)
+    {
+        PublishResponseWriter.Write(publish, message);
+        Return(publish);
+    }
+
+    private async Task<UnaryPublish> PublishAsync(UnaryPublish publish, ServerCallContext call)
+    {
+        try
+        {
+            if (publish.Prepare(topics, gate.IsOn ? new StreamAccess(gate, call.GetHttpContext(), AccessActions.Publish) : null, limits, Interlocked.Increment(ref spread), UnixMillis.From(time)) is { } refusal)
+            {
+                throw Refusal.Of(refusal);
+            }
+
+            for (int i = 0; i < publish.TooLarge; i++)
+            {
+                count(ErrorCode.MessageTooLarge);
+            }
+
+            if (quotas.IsOn && await quotas.EnterAsync(call.GetHttpContext(), QuotaResource.PublishRate, publish.RequestBytes) is { } exceeded)
+            {
+                throw Refusal.Of(exceeded);
+            }
+
+            bool hasDeadline = call.Deadline != DateTime.MaxValue;
+            publish.Send(partitions, mayBeLeft: hasDeadline);
+            await publish.ReceiveAsync(moved, hasDeadline ? call.CancellationToken : CancellationToken.None);
+            return PublishResponseWriter.CommonRefusal(publish) is { } common ? throw Refusal.Of(common, isRecognised: false) : publish;
+        }
+        catch
+        {
+            Return(publish);
+            throw;
+        }
+    }
+
+    private void Return(UnaryPublish publish)
+    {
+        publish.Reset();
+        publishes.Return(publish);
+    }
+
+    private PendingBatch ReadBatch(DeserializationContext message)
+    {
+        PendingBatch batch = batches.Get();
+        return batch.TryRead(message.PayloadAsReadOnlySequence())
+            ? batch
+            : throw Refusal.Of(ErrorCode.MalformedRequest, "the request is not a valid PublishStreamRequest");
+    }
+
+    private void WriteBatch(PendingBatch batch, SerializationContext message)
+    {
+        PublishStreamResponseWriter.Write(batch, message);
+        batch.Reset();
+        batches.Return(batch);
+    }
+
+    private Task PublishStreamAsync(IAsyncStreamReader<PendingBatch> requests, IServerStreamWriter<PendingBatch> answers, ServerCallContext call) =>
+        new PublishStreamCall(new AnswerStream<PendingBatch>(answers, call, new WriteTimeout(call.GetHttpContext(), limits, watchdog)), topics, new StreamAccess(gate, call.GetHttpContext(), AccessActions.Publish), partitions, quotas, call.GetHttpContext(), limits)
+            .RunAsync(requests, call.CancellationToken);
+}

@@ -1,0 +1,298 @@
+using System.Buffers;
+using System.Runtime.InteropServices;
+using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Requests;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Topics;
+using GoQueue.Server.Configuration;
+using GoQueue.Server.Protocols.Grpc;
+using GoQueue.Server.Protocols.Routing;
+
+namespace GoQueue.Server.Api.Publishing.Grpc;
+
+/// <summary>
+/// One unary publish: takes the request, parses it, packs its messages into batches (one per partition, more where the lane changes or the batch is full),
+/// publishes them all, then answers for each message. Reused from call to call, so a publish of one message allocates next to nothing.
+/// </summary>
+/// <remarks>Messages of one partition are stored in the order of the request.</remarks>
+internal sealed class UnaryPublish : IDisposable
+{
+    private const int KnownBits = 14; // for the most partitions that a topic can have
+
+    private readonly PublishRequestParser request = new();
+    private readonly RecordBatchBuilder builder = new();
+    private readonly List<PublishedBatch> batches = [];
+    private long[] order = [];
+    private byte[] message = [];
+    private int messageBytes;
+
+    public ReadOnlySpan<PublishedBatch> Batches => CollectionsMarshal.AsSpan(batches);
+
+    public ReadOnlySpan<PublishedMessage> Messages => CollectionsMarshal.AsSpan(request.Messages);
+
+    public Acks Acks { get; private set; }
+
+    /// <summary>Of the message that asks for it.</summary>
+    public int RequestBytes => messageBytes;
+
+    /// <summary>Messages that no partition gets to see, because they fit into no batch.</summary>
+    public int TooLarge { get; private set; }
+
+    /// <summary>Copies the request, whose bytes belong to the transport.</summary>
+    public void Take(in ReadOnlySequence<byte> request)
+    {
+        messageBytes = (int)request.Length;
+        message = ArrayPool<byte>.Shared.Rent(messageBytes);
+        request.CopyTo(message);
+    }
+
+    /// <summary>Parses and packs: the batches are ready to be sent, or the request is refused as a whole.</summary>
+    /// <param name="access">What the caller may do; null when everybody may.</param>
+    /// <param name="keylessPartition">Where messages without a key go, before the division by the number of partitions.</param>
+    public Error? Prepare(ITopicRequests topics, StreamAccess? access, GrpcLimits limits, uint keylessPartition, UnixMillis now)
+    {
+        if (!request.TryParse(new ReadOnlySequence<byte>(message, 0, messageBytes), limits.MaxPublishMessages))
+        {
+            return new Error(ErrorCode.MalformedRequest, "the request is not a valid PublishRequest");
+        }
+
+        if (request.Messages.Count is 0 || request.Messages.Count > limits.MaxPublishMessages)
+        {
+            return new Error(ErrorCode.InvalidArgument, $"a publish must contain 1 to {limits.MaxPublishMessages} messages");
+        }
+
+        if (!WireAcks.TryParse(request.Acks, out Acks acks))
+        {
+            return new Error(ErrorCode.InvalidArgument, $"acks {request.Acks}: use NONE (1), LEADER (2) or ALL (3)");
+        }
+
+        if (request.Transaction is not null && acks != Acks.All)
+        {
+            return new Error(ErrorCode.InvalidArgument,
+                "transactional messages must be stored on every in-sync replica: omit acks, or use ALL (3)");
+        }
+
+        Acks = acks;
+        string name = access?.Enter(request.Topic) ?? request.Topic;
+        AccessPolicy? decided = null;
+        if ((access?.Refuse(name, ref decided) ?? access?.RefuseTransaction(request.Transaction?.Id ?? ProducerId.None)) is { } denied)
+        {
+            return denied;
+        }
+
+        if (!topics.Describe(name).TryGet(out TopicImage? topic, out Error error))
+        {
+            return error;
+        }
+
+        if (request.Partition is { } asked && !PartitionLookup.IsPartitionOf(topic, asked))
+        {
+            return PartitionLookup.Unknown(topic, asked);
+        }
+
+        IsDatedByLeader = topic.Settings.TimestampType == TimestampType.Append;
+        int keyless = (int)(keylessPartition % (uint)topic.Partitions.Count);
+        Pack(topic, Order(topic, keyless, now), now);
+        return null;
+    }
+
+    /// <summary>Messages get the time when they are stored, whatever they came with.</summary>
+    public bool IsDatedByLeader { get; private set; }
+
+    /// <summary>Hands all batches over, in order.</summary>
+    /// <param name="mayBeLeft">The call has a deadline, so answers may come when nobody waits: they become tasks, which may be left alone.</param>
+    public void Send(IPartitionRoutes partitions, bool mayBeLeft)
+    {
+        Span<PublishedBatch> all = CollectionsMarshal.AsSpan(batches);
+        PublishRuns? runs = null;
+        for (int i = 0; i < all.Length; i++)
+        {
+            ref PublishedBatch batch = ref all[i];
+            SharedBuffer bytes = batch.Bytes!.Retain(); // ours stays until the answer: the messages may have to go elsewhere
+            bool isLast = i + 1 == all.Length || all[i + 1].Partition != batch.Partition; // they stand in order of their partitions
+            bool isOnly = isLast && (i == 0 || all[i - 1].Partition != batch.Partition);
+            PublishRequest request = new(batch.Partition, bytes, Acks) { KnownPartitions = batch.KnownPartitions };
+            ValueTask<PublishReceipt> answer = isOnly ? partitions.PublishAsync(request) : new((runs ??= new PublishRuns(partitions)).PublishAsync(request, isLast));
+            batch.Answer = mayBeLeft && !answer.IsCompleted ? new ValueTask<PublishReceipt>(answer.AsTask()) : answer;
+        }
+    }
+
+    /// <summary>Waits for the answers. After a cancellation the batches go their way without us.</summary>
+    public async ValueTask ReceiveAsync(MovedMessages moved, CancellationToken cancellationToken)
+    {
+        for (int i = 0; i < batches.Count; i++)
+        {
+            ValueTask<PublishReceipt> answer = batches[i].Answer;
+            PublishReceipt receipt = answer.IsCompletedSuccessfully || !cancellationToken.CanBeCanceled ? await answer : await answer.AsTask().WaitAsync(cancellationToken);
+            PublishRequest request = new(batches[i].Partition, batches[i].Bytes!, Acks) { KnownPartitions = batches[i].KnownPartitions };
+            receipt = MovedMessages.Concerns(request, receipt) ? await moved.PublishAsync(request, receipt.Repeats) : receipt;
+            CollectionsMarshal.AsSpan(batches)[i].Receipt = receipt;
+        }
+    }
+
+    /// <summary>Ready for the next call.</summary>
+    public void Reset()
+    {
+        foreach (PublishedBatch batch in batches)
+        {
+            batch.Bytes?.Release();
+        }
+
+        batches.Clear();
+        request.Clear();
+        ArrayPool<byte>.Shared.Return(message);
+        message = [];
+    }
+
+    public void Dispose()
+    {
+        Reset();
+        builder.Dispose();
+    }
+
+    /// <summary>Message numbers by partition and by what is known of it, in request order inside each: the number in the low half of each entry.</summary>
+    private ReadOnlySpan<long> Order(TopicImage topic, int keyless, UnixMillis now)
+    {
+        Span<PublishedMessage> messages = CollectionsMarshal.AsSpan(request.Messages);
+        if (order.Length < messages.Length)
+        {
+            order = new long[Math.Max(16, messages.Length)];
+        }
+
+        TimeSpan window = TimeSpan.FromMilliseconds(topic.Settings.DeduplicationWindowMillis);
+        bool mayRepeat = request.Partition is null && request.Transaction is null && request.Messages.Exists(static message => !message.Id.IsEmpty);
+        bool isSorted = true;
+        for (int i = 0; i < messages.Length; i++)
+        {
+            ref PublishedMessage message = ref messages[i];
+            message.Partition = request.Partition ?? (message.HasKey ? topic.PartitionOf(message.Key.Span).Value : message.Id.IsEmpty ? keyless : topic.PartitionOf(message.Id.Span).Value);
+            message.KnownPartitions = request.Partition is null ? topic.Partitions.Count : 0;
+            if (mayRepeat) // all of them, with an id or without: they stay in order
+            {
+                (PartitionIndex first, message.KnownPartitions) = EarlierPlaces.FirstOf(topic, new PartitionIndex(message.Partition), window, now);
+                message.Partition = first.Value;
+            }
+
+            order[i] = ((((long)message.Partition << KnownBits) | (uint)message.KnownPartitions) << 32) | (uint)i;
+            isSorted &= i == 0 || order[i - 1] < order[i];
+        }
+
+        Span<long> ordered = order.AsSpan(0, messages.Length);
+        if (!isSorted)
+        {
+            ordered.Sort();
+        }
+
+        return ordered;
+    }
+
+    private void Pack(TopicImage topic, ReadOnlySpan<long> ordered, UnixMillis now)
+    {
+        int maxBytes = topic.Settings.MaxMessageBytes;
+        int partition = -1;
+        int known = -1;
+        int lane = -1;
+        TooLarge = 0;
+        Span<PublishedMessage> messages = CollectionsMarshal.AsSpan(request.Messages);
+        bool isTransactional = request.Transaction is not null;
+        builder.Reset(isTransactional: isTransactional);
+        foreach (long entry in ordered)
+        {
+            ref PublishedMessage message = ref messages[(int)(entry & uint.MaxValue)];
+            message.Refusal = Check(message);
+            if (message.Refusal.Code != ErrorCode.None)
+            {
+                continue;
+            }
+
+            if (message.TimestampMillis == 0)
+            {
+                message.TimestampMillis = now.Value;
+            }
+
+            if (message.Partition != partition || message.KnownPartitions != known || message.Lane != lane)
+            {
+                Seal(topic, partition, known);
+                (partition, known) = (message.Partition, message.KnownPartitions);
+                lane = message.Lane;
+                builder.Reset(lane: message.PriorityLane, isTransactional: isTransactional);
+            }
+
+            if (!TryAppend(ref message, maxBytes))
+            {
+                if (builder.Count > 0)
+                {
+                    Seal(topic, partition, known);
+                    builder.Reset(lane: message.PriorityLane, isTransactional: isTransactional);
+                }
+
+                if (!TryAppend(ref message, maxBytes))
+                {
+                    TooLarge++;
+                    message.Refusal = new Error(ErrorCode.MessageTooLarge,
+                        $"the message exceeds the batch limit of {maxBytes} bytes of topic {topic.Name}");
+                }
+            }
+        }
+
+        Seal(topic, partition, known);
+    }
+
+    private bool TryAppend(ref PublishedMessage message, int maxBytes)
+    {
+        message.Batch = batches.Count;
+        message.Delta = builder.Count;
+        return builder.TryAppend(
+            new UnixMillis(message.TimestampMillis),
+            message.Key.Span,
+            !message.HasKey,
+            message.Value.Span,
+            !message.HasValue,
+            request.HeadersOf(message),
+            maxBytes,
+            message.Id.Span);
+    }
+
+    private void Seal(TopicImage topic, int partition, int known)
+    {
+        if (builder.Count > 0)
+        {
+            TopicPartition target = new(topic.Id, new PartitionIndex(partition));
+            batches.Add(new PublishedBatch { Partition = target, KnownPartitions = known, Bytes = request.Transaction is { } transaction ? builder.Build(transaction.Id, transaction.Epoch, -1) : builder.Build() });
+        }
+    }
+
+    private static Error Check(in PublishedMessage message)
+    {
+        if (message.TimestampMillis < 0)
+        {
+            return new Error(ErrorCode.InvalidArgument, $"a timestamp of {message.TimestampMillis} ms: use 0 for the server's clock, or a time after 1970");
+        }
+
+        if (!message.Id.IsEmpty && RecordId.Check(message.Id.Span) is { } badId)
+        {
+            return badId;
+        }
+
+        return (uint)message.Lane > (uint)PriorityLane.Background
+            ? new Error(ErrorCode.InvalidArgument, $"priority {message.Lane}: use 0 (normal) to 4 (background)")
+            : default;
+    }
+}
+
+/// <summary>One batch of a unary publish.</summary>
+internal struct PublishedBatch
+{
+    public TopicPartition Partition;
+
+    /// <summary>Of the topic when the keys were there; 0 when the request names the partition.</summary>
+    public int KnownPartitions;
+
+    /// <summary>Ours; the broker has a reference of its own.</summary>
+    public SharedBuffer? Bytes;
+
+    public ValueTask<PublishReceipt> Answer;
+    public PublishReceipt Receipt;
+}

@@ -1,0 +1,243 @@
+using System.Text.Json;
+using GoQueue.Broker.Requests;
+using GoQueue.Broker.Requests.Delayed;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+using GoQueue.Metadata.Topics;
+using GoQueue.Server.Protocols.Rest.Json;
+using GoQueue.Server.Protocols.Routing;
+
+namespace GoQueue.Server.Api.Publishing.Rest;
+
+/// <summary>
+/// Packs the messages of one batch request into record batches. A partition gets a new batch when the priority changes or the batch is
+/// full, so the partition stores its messages in request order. If any message is invalid, nothing is published.
+/// </summary>
+internal sealed class BatchAssembly(TopicImage topic, KeylessSpread spread, int maxMessages, int? keyless = null, string? idempotencyKey = null, ProducerIdentity? producer = null) : IDisposable
+{
+    /// <summary>So many bytes of delayed messages go into one record of the log, and one more message.</summary>
+    private const long MaxDelayedBytes = 256 << 10;
+
+    private readonly Dictionary<(int Partition, int? Known), OpenBatch> open = [];
+    private readonly List<SealedBatch> batches = [];
+    private readonly List<(int Batch, int Delta, UnixMillis? DeliverAt)> places = [];
+    private readonly Dictionary<(int Partition, int Known), OpenDelays> openDelays = [];
+    private int keylessPartition = keyless ?? -1;
+    private UnixMillis delaysFrom;
+    private bool isPinned;
+
+    /// <summary>In the order in which they are to be published.</summary>
+    public IReadOnlyList<SealedBatch> Batches => batches;
+
+    /// <summary>Partitions of the topic when its keys chose among them; 0 when the request names partitions, or counts its messages for each.</summary>
+    public int KnownPartitions => isPinned || producer is not null ? 0 : topic.Partitions.Count;
+
+    /// <summary>For each message of the request its batch, its place there, and when it is to be delivered if that is later.</summary>
+    public IReadOnlyList<(int Batch, int Delta, UnixMillis? DeliverAt)> Places => places;
+
+    /// <summary>Reads <c>{"messages":[...]}</c>.</summary>
+    /// <param name="body">The JSON.</param>
+    /// <param name="parser">Of this request.</param>
+    /// <param name="now">The timestamp of messages that have none.</param>
+    /// <param name="delaysFrom">The time from which delays count.</param>
+    public Error? Read(ReadOnlySpan<byte> body, MessageParser parser, UnixMillis now, UnixMillis delaysFrom)
+    {
+        this.delaysFrom = delaysFrom;
+        try
+        {
+            Utf8JsonReader reader = new(body, StrictJson.ReaderOptions);
+            reader.Read();
+            StrictJson.Expect(ref reader, JsonTokenType.StartObject, "the body");
+            bool seen = false;
+            while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
+            {
+                StrictJson.CheckEscapes(ref reader);
+                if (!reader.ValueTextEquals("messages"u8))
+                {
+                    throw RequestRefusedException.Malformed("the body has an unknown field; the only valid field is messages");
+                }
+
+                if (seen)
+                {
+                    throw RequestRefusedException.Malformed("the field messages appears twice in the body");
+                }
+
+                seen = true;
+                reader.Read();
+                ReadMessages(ref reader, body, parser, now);
+            }
+
+            StrictJson.ExpectEnd(ref reader);
+            if (places.Count == 0)
+            {
+                throw RequestRefusedException.Malformed("the body has no messages");
+            }
+
+            SealAll();
+            return null;
+        }
+        catch (RequestRefusedException refused)
+        {
+            return places.Count == 0 ? refused.Error : refused.Error with { Detail = $"message {places.Count} of the request: {refused.Error.Detail}" };
+        }
+        catch (JsonException malformed)
+        {
+            return new Error(ErrorCode.MalformedRequest, $"the body is not valid JSON: {malformed.Message}");
+        }
+    }
+
+    /// <summary>Hands the batch at this place over: its reference now belongs to whoever asked.</summary>
+    public SharedBuffer Take(int index)
+    {
+        SharedBuffer batch = batches[index].Batch ?? throw new InvariantViolationException("a batch is handed over once");
+        batches[index] = batches[index] with { Batch = null };
+        return batch;
+    }
+
+    public void Dispose()
+    {
+        foreach (OpenBatch batch in open.Values)
+        {
+            batch.Builder.Dispose();
+        }
+
+        foreach (SealedBatch batch in batches)
+        {
+            batch.Batch?.Release();
+        }
+
+        open.Clear();
+        batches.Clear();
+    }
+
+    private void ReadMessages(ref Utf8JsonReader reader, ReadOnlySpan<byte> body, MessageParser parser, UnixMillis now)
+    {
+        StrictJson.Expect(ref reader, JsonTokenType.StartArray, "messages");
+        while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
+        {
+            if (places.Count == maxMessages)
+            {
+                throw RequestRefusedException.Malformed($"the request has more than {maxMessages} messages (http.max-batch-messages)");
+            }
+
+            ParsedMessage message = parser.Read(ref reader, body);
+            if (idempotencyKey is not null)
+            {
+                IdempotencyKey.Apply(idempotencyKey, places.Count, ref message, body, parser.Arena);
+            }
+
+            Place(message, body, parser, now);
+        }
+    }
+
+    private void Place(in ParsedMessage message, ReadOnlySpan<byte> body, MessageParser parser, UnixMillis now)
+    {
+        // Messages without a key stay together: one turn of the spread for each request makes fewer and larger batches.
+        keylessPartition = keylessPartition < 0 ? spread.Next(topic) : keylessPartition;
+        (int Partition, int? Known) target = (spread.Choose(topic, message, body, parser.Arena, keylessPartition), null);
+        if (message.DeliverAt(delaysFrom) is { } deliverAt)
+        {
+            PlaceLater(target.Partition, deliverAt, message, body, parser, now);
+            return;
+        }
+
+        if (message.Partition is null && producer is null
+            && EarlierPlaces.FirstOf(topic, new PartitionIndex(target.Partition), TimeSpan.FromMilliseconds(topic.Settings.DeduplicationWindowMillis), now) is var (first, known) && first.Value != target.Partition)
+        {
+            target = (first.Value, known); // all of them, with an id or without: they stay in order
+        }
+
+        if (!open.TryGetValue(target, out OpenBatch batch))
+        {
+            batch = Start(new RecordBatchBuilder(), target, message.Lane);
+        }
+        else if (batch.Lane != message.Lane)
+        {
+            Seal(batch);
+            batch = Start(batch.Builder, target, message.Lane);
+        }
+
+        isPinned |= message.Partition is not null;
+
+        if (!MessageAppender.TryAppend(batch.Builder, message, parser, body, now, topic.Settings.MaxMessageBytes))
+        {
+            if (batch.Builder.Count > 0)
+            {
+                Seal(batch);
+                batch = Start(batch.Builder, target, message.Lane);
+            }
+
+            if (!MessageAppender.TryAppend(batch.Builder, message, parser, body, now, topic.Settings.MaxMessageBytes))
+            {
+                throw TooLarge();
+            }
+        }
+
+        places.Add((batch.Index, batch.Builder.Count - 1, null));
+    }
+
+    /// <summary>A delayed message is a batch of its own; those of one partition are handed over together.</summary>
+    private void PlaceLater(int partition, UnixMillis deliverAt, in ParsedMessage message, ReadOnlySpan<byte> body, MessageParser parser, UnixMillis now)
+    {
+        IdHash id = DelayedIds.Of(message, body, parser.Arena, topic, producer, places.Count);
+        (int Partition, int Known) target = (partition, message.Partition is null ? topic.Partitions.Count : 0);
+        bool isAlone = message.ScheduleKey is not null && !id.IsNone; // a repeat must not replace anything
+        if (isAlone || !openDelays.TryGetValue(target, out OpenDelays delays) || delays.Messages.Sum(static one => (long)one.Batch.Length) > MaxDelayedBytes)
+        {
+            delays = new OpenDelays([], batches.Count);
+            batches.Add(new SealedBatch(partition, null) { Delayed = delays.Messages, KnownPartitions = target.Known });
+            if (!isAlone)
+            {
+                openDelays[target] = delays;
+            }
+        }
+
+        using RecordBatchBuilder single = new();
+        single.Reset(lane: message.Lane);
+        if (!MessageAppender.TryAppend(single, message, parser, body, now, topic.Settings.MaxMessageBytes))
+        {
+            throw TooLarge();
+        }
+
+        using SharedBuffer batch = single.Build();
+        delays.Messages.Add(new DelayedMessage(deliverAt, batch.Span.ToArray()) { Id = id });
+        places.Add((delays.Index, delays.Messages.Count - 1, deliverAt));
+    }
+
+    private RequestRefusedException TooLarge() =>
+        new(ErrorCode.MessageTooLarge, $"it exceeds the limit of {topic.Settings.MaxMessageBytes} bytes of topic {topic.Name}");
+
+    /// <summary>Takes the next place in the order of publishing; the bytes come when it is sealed.</summary>
+    private OpenBatch Start(RecordBatchBuilder builder, (int Partition, int? Known) target, PriorityLane lane)
+    {
+        builder.Reset(lane: lane);
+        OpenBatch batch = new(builder, batches.Count, lane);
+        batches.Add(new SealedBatch(target.Partition, null) { KnownPartitions = target.Known });
+        open[target] = batch;
+        return batch;
+    }
+
+    private void Seal(OpenBatch batch) => batches[batch.Index] = batches[batch.Index] with { Batch = batch.Builder.Build() };
+
+    private void SealAll()
+    {
+        foreach (OpenBatch batch in open.Values)
+        {
+            Seal(batch);
+        }
+    }
+
+    private readonly record struct OpenBatch(RecordBatchBuilder Builder, int Index, PriorityLane Lane);
+
+    private readonly record struct OpenDelays(List<DelayedMessage> Messages, int Index);
+}
+
+/// <summary>One record batch of the request; the bytes are there from sealing to handing over.</summary>
+internal readonly record struct SealedBatch(int Partition, SharedBuffer? Batch)
+{
+    /// <summary>Partitions of the topic when its keys were there; null: as for the whole request.</summary>
+    public int? KnownPartitions { get; init; }
+
+    /// <summary>Instead of a batch: messages to be delivered later.</summary>
+    public IReadOnlyList<DelayedMessage>? Delayed { get; init; }
+}

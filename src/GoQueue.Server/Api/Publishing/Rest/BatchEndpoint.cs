@@ -1,0 +1,176 @@
+using System.Text.Json;
+using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Requests;
+using GoQueue.Broker.Requests.Delayed;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+using GoQueue.Metadata.Topics;
+using GoQueue.Server.Api.Delayed;
+using GoQueue.Server.Protocols.Rest;
+using GoQueue.Server.Protocols.Routing;
+using GoQueue.Server.Runtime;
+using GoQueue.Server.Security;
+using GoQueue.Server.Security.Tenants;
+using Microsoft.Extensions.ObjectPool;
+
+namespace GoQueue.Server.Api.Publishing.Rest;
+
+/// <summary>
+/// <c>POST /v1/topics/{topic}/batch</c>: many messages, one answer for each. 200 when all were stored, 207 when some were; when none was,
+/// the problem of the first.
+/// </summary>
+internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, KeylessSpread spread, ObjectPool<PublishScratch> scratches)
+{
+    public async Task HandleAsync(HttpContext context)
+    {
+        if (!PublishQuery.TryRead(context.Request, out PublishQuery publish, out Error error) || !rest.TopicOf(context).TryGet(out TopicImage? topic, out error))
+        {
+            await Problem.WriteAsync(context, error);
+            return;
+        }
+
+        using BatchAssembly assembly = new(topic, spread, rest.Limits.MaxBatchMessages, publish.KeylessOf(topic), publish.IdempotencyKey, publish.Producer);
+        using (RequestBody? body = await rest.ReadJsonAsync(context))
+        {
+            if (body is null)
+            {
+                return;
+            }
+
+            if (Assemble(assembly, body.Span) is { } refusal)
+            {
+                await Problem.WriteAsync(context, refusal);
+                return;
+            }
+        }
+
+        PublishReceipt[] receipts = await PublishAsync(context, assembly, topic, publish);
+        if (Array.TrueForAll(receipts, receipt => !receipt.IsOk))
+        {
+            await Problem.WritePublishAsync(context, receipts[0].Error, publish.Producer is not null);
+            return;
+        }
+
+        await JsonReply.SendAsync(
+            context,
+            Array.TrueForAll(receipts, receipt => receipt.IsOk) ? StatusCodes.Status200OK : StatusCodes.Status207MultiStatus,
+            (Topic: context.Shown(topic.Name), Assembly: assembly, Receipts: receipts, Publish: publish),
+            static (json, in answer) => Write(json, answer.Topic, answer.Assembly, answer.Receipts, answer.Publish));
+    }
+
+    private Error? Assemble(BatchAssembly assembly, ReadOnlySpan<byte> body)
+    {
+        PublishScratch scratch = scratches.Get();
+        try
+        {
+            return assembly.Read(body, scratch.Parser, rest.Now, broker.Delayed.Now);
+        }
+        finally
+        {
+            scratches.Return(scratch);
+        }
+    }
+
+    private async Task<PublishReceipt[]> PublishAsync(HttpContext context, BatchAssembly assembly, TopicImage topic, PublishQuery publish)
+    {
+        // Several partitions flush side by side; one partition stores its batches in this order.
+        Task<PublishReceipt>[] publishing = new Task<PublishReceipt>[assembly.Batches.Count];
+        PublishRequest[] requests = new PublishRequest[publishing.Length];
+        PublishRuns runs = new(rest.Partitions);
+        Dictionary<int, int> sequences = [];
+        for (int i = 0; i < publishing.Length; i++)
+        {
+            TopicPartition partition = new(topic.Id, new PartitionIndex(assembly.Batches[i].Partition));
+            if (assembly.Batches[i].Delayed is { } delayed)
+            {
+                publishing[i] = ScheduleAsync(broker.Delayed.By(context.Caller()), topic, partition, delayed, isByKey: assembly.Batches[i].KnownPartitions > 0);
+                continue;
+            }
+
+            bool isOnly = !assembly.Batches.Skip(i + 1).Any(later => later.Partition == partition.Partition.Value && later.Delayed is null);
+            SharedBuffer batch = assembly.Take(i);
+            if (publish.Producer is { } producer)
+            {
+                int sequence = sequences.GetValueOrDefault(partition.Partition.Value);
+                RecordBatchHeader.StampProducer(batch.Span, producer.Id, producer.Epoch, sequence);
+                sequences[partition.Partition.Value] = sequence + new RecordBatchHeader(batch.Span).RecordCount;
+            }
+
+            requests[i] = new PublishRequest(partition, batch, publish.Acks) { KnownPartitions = assembly.Batches[i].KnownPartitions ?? assembly.KnownPartitions };
+            publishing[i] = runs.PublishAsync(requests[i] with { Batch = batch.Retain() }, isOnly);
+        }
+
+        PublishReceipt[] receipts = await Task.WhenAll(publishing);
+        for (int i = 0; i < receipts.Length; i++)
+        {
+            using SharedBuffer? kept = requests[i].Batch;
+            receipts[i] = MovedMessages.Concerns(requests[i], receipts[i]) ? await rest.Moved().PublishAsync(requests[i], receipts[i].Repeats) : receipts[i];
+        }
+
+        if (publish.Producer is not null)
+        {
+            AcceptOldDuplicates(assembly.Batches, receipts);
+        }
+
+        return receipts;
+    }
+
+    /// <summary>
+    /// A partition remembers the offsets of a producer's last five batches only. When a request with more batches is retried, the older
+    /// batches fail with DuplicateSequence. Such a batch is as durable as the acknowledged batch after it, so it succeeds without offsets.
+    /// </summary>
+    private static void AcceptOldDuplicates(IReadOnlyList<SealedBatch> batches, PublishReceipt[] receipts)
+    {
+        Dictionary<int, PublishReceipt> later = [];
+        for (int i = receipts.Length - 1; i >= 0; i--)
+        {
+            if (receipts[i].IsOk && batches[i].Delayed is null)
+            {
+                later[batches[i].Partition] = receipts[i];
+            }
+            else if (receipts[i].Error.Code == ErrorCode.DuplicateSequence
+                && later.TryGetValue(batches[i].Partition, out PublishReceipt next))
+            {
+                receipts[i] = new PublishReceipt(default, Offset.None, UnixMillis.None, next.Replicas, next.Flushed);
+            }
+        }
+    }
+
+    private async Task<PublishReceipt> ScheduleAsync(IDelayedRequests requests, TopicImage topic, TopicPartition partition, IReadOnlyList<DelayedMessage> messages, bool isByKey) =>
+        isByKey ? await DelayedPlaces.ScheduleAsync(requests, topic, partition.Partition, messages, rest.Now) : await requests.ScheduleAsync(partition, messages);
+
+    private static void Write(Utf8JsonWriter json, string topic, BatchAssembly assembly, PublishReceipt[] receipts, PublishQuery publish)
+    {
+        json.WriteStartObject();
+        json.WriteString("topic"u8, topic);
+        json.WriteStartArray("results"u8);
+        int failed = 0;
+        foreach ((int batch, int delta, UnixMillis? deliverAt) in assembly.Places)
+        {
+            PublishReceipt receipt = receipts[batch];
+            json.WriteStartObject();
+            StoredMessage message = receipt.IsOk ? receipt.Find(delta) : default;
+            json.WriteNumber("partition"u8, message.MovedTo?.Value ?? assembly.Batches[batch].Partition);
+            if (receipt.IsOk)
+            {
+                StoredMessageJson.Write(json, message);
+                DeliveryTimes.Write(json, message.IsRepeat ? null : deliverAt);
+            }
+            else
+            {
+                failed++;
+                Problem.WriteShort(json, receipt.Error, publish.Producer is not null);
+            }
+
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
+        json.WriteNumber("failed"u8, failed);
+
+        // What holds for every stored message: the weakest of the receipts.
+        PublishReceipt[] stored = Array.FindAll(receipts, receipt => receipt.IsOk);
+        DurabilityJson.Write(json, publish.Acks, stored.Min(receipt => receipt.Replicas), Array.TrueForAll(stored, receipt => receipt.Flushed));
+        json.WriteEndObject();
+    }
+}

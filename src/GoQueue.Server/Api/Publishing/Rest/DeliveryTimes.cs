@@ -1,0 +1,85 @@
+using System.Globalization;
+using System.Text.Json;
+using GoQueue.Core;
+using GoQueue.Server.Configuration;
+using GoQueue.Server.Protocols.Rest;
+using GoQueue.Server.Protocols.Rest.Json;
+
+namespace GoQueue.Server.Api.Publishing.Rest;
+
+/// <summary>When a message is to become visible: <c>delay</c>, <c>delayMs</c> or <c>deliverAt</c>.</summary>
+internal static class DeliveryTimes
+{
+    /// <summary>The end of the year 9999.</summary>
+    public static readonly UnixMillis Latest = new(DateTimeOffset.MaxValue.ToUnixTimeMilliseconds());
+
+    private const string Instants = "milliseconds since 1970-01-01T00:00:00Z, or an instant such as 2026-01-31T12:00:00Z";
+
+    private const string LeapSecond = ":60";
+
+    /// <summary>What is wrong with a time that a message is to be delivered at, or null. Without a zone it could be hours away from what was meant. A leap second is the second behind it.</summary>
+    public static string? WhyNotInstant(string text, out UnixMillis time)
+    {
+        int leap = text.LastIndexOf(LeapSecond, StringComparison.Ordinal);
+        bool isLeap = leap > 0 && text.AsSpan(0, leap).EndsWith(":59");
+        bool isNumber = text.All(char.IsAsciiDigit);
+        if (!QueryReader.TryReadTime(isLeap ? string.Concat(text.AsSpan(0, leap), ":59", text.AsSpan(leap + LeapSecond.Length)) : text, out time))
+        {
+            return $"is not {Instants}";
+        }
+
+        time = isLeap ? new UnixMillis((time.Value / 1000 + 1) * 1000) : time;
+        int clock = text.IndexOf('T', StringComparison.OrdinalIgnoreCase);
+        return time > Latest ? "is after the year 9999"
+            : isNumber || text.AsSpan(clock + 1).IndexOfAny("Zz+-") >= 0 ? null
+            : $"is a local time without a zone: end it with Z for UTC, or with an offset such as +01:00";
+    }
+
+    /// <summary>The reader stands on the name of one of the three.</summary>
+    public static void Read(ref Utf8JsonReader reader, ref ParsedMessage message)
+    {
+        bool isText = reader.ValueTextEquals("delay"u8);
+        message.IsDeliveryTime = reader.ValueTextEquals("deliverAt"u8);
+        reader.Read();
+        if (reader.TokenType == JsonTokenType.Null)
+        {
+            return;
+        }
+
+        message.Delivery = message.IsDeliveryTime ? Instant(ref reader).Value
+            : isText ? Delay(ref reader)
+            : reader.TokenType == JsonTokenType.Number && reader.TryGetInt64(out long millis) && IsDelay(millis) ? millis
+            : throw RequestRefusedException.Malformed("delayMs is not a number of milliseconds of 0 or more");
+    }
+
+    /// <summary>Nothing for a message that is not delayed.</summary>
+    public static void Write(Utf8JsonWriter json, UnixMillis? deliverAt)
+    {
+        if (deliverAt is { } time)
+        {
+            json.WriteNumber("deliverAt"u8, time.Value);
+        }
+    }
+
+    private static long Delay(ref Utf8JsonReader reader)
+    {
+        StrictJson.CheckEscapes(ref reader);
+        return reader.TokenType == JsonTokenType.String && OptionKinds.TryDuration(reader.GetString()!, out TimeSpan delay) && IsDelay((long)delay.TotalMilliseconds)
+            ? (long)delay.TotalMilliseconds
+            : throw RequestRefusedException.Malformed("delay is not a number with ms, s, m, h or d, such as \"10m\"");
+    }
+
+    private static UnixMillis Instant(ref Utf8JsonReader reader)
+    {
+        StrictJson.CheckEscapes(ref reader);
+        string? text = reader.TokenType switch
+        {
+            JsonTokenType.String => reader.GetString(),
+            JsonTokenType.Number when reader.TryGetInt64(out long millis) => millis.ToString(CultureInfo.InvariantCulture),
+            _ => string.Empty,
+        };
+        return WhyNotInstant(text!, out UnixMillis time) is { } wrong ? throw RequestRefusedException.Malformed($"deliverAt {wrong}") : time;
+    }
+
+    private static bool IsDelay(long millis) => millis >= 0 && millis <= Latest.Value / 2;
+}

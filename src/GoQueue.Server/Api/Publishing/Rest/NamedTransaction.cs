@@ -1,0 +1,73 @@
+using System.Text.Json;
+using GoQueue.Broker.Requests;
+using GoQueue.Broker.Requests.Transactions;
+using GoQueue.Core;
+using GoQueue.Server.Protocols.Rest.Json;
+
+namespace GoQueue.Server.Api.Publishing.Rest;
+
+/// <summary>What a message of a transaction has beside the fields of every message: the transaction and the topic.</summary>
+internal sealed class NamedTransaction
+{
+    private string? transactionalId;
+    private long? producerId;
+    private int? epoch;
+    private string? topic;
+
+    /// <exception cref="RequestRefusedException">Something is missing.</exception>
+    public (TransactionReference Transaction, string Topic) Named => transactionalId is { } id && producerId is { } producer && epoch is { } known && topic is { } name
+        ? (new TransactionReference(id, new ProducerIdentity(new ProducerId(producer), (short)Math.Clamp(known, -1, short.MaxValue))), name)
+        : throw RequestRefusedException.Malformed(
+            "the body requires topic, and the transactionalId, producerId and epoch that begin returned");
+
+    /// <summary>The reader stands on a name; when it is one of ours, it ends on its value.</summary>
+    public bool TryRead(ref Utf8JsonReader reader)
+    {
+        if (reader.ValueTextEquals("transactionalId"u8))
+        {
+            transactionalId = Text(ref reader, "transactionalId", transactionalId is not null);
+        }
+        else if (reader.ValueTextEquals("topic"u8))
+        {
+            topic = Text(ref reader, "topic", topic is not null);
+        }
+        else if (reader.ValueTextEquals("producerId"u8))
+        {
+            producerId = Number(ref reader, "producerId", producerId is not null);
+        }
+        else if (reader.ValueTextEquals("epoch"u8))
+        {
+            epoch = (int)Math.Clamp(Number(ref reader, "epoch", epoch is not null), -1, short.MaxValue);
+        }
+        else
+        {
+            return false;
+        }
+
+        return true;
+    }
+
+    private static string Text(ref Utf8JsonReader reader, string name, bool isThere)
+    {
+        Next(ref reader, name, isThere, JsonTokenType.String);
+        StrictJson.CheckEscapes(ref reader);
+        return reader.GetString()!;
+    }
+
+    private static long Number(ref Utf8JsonReader reader, string name, bool isThere)
+    {
+        Next(ref reader, name, isThere, JsonTokenType.Number);
+        return reader.TryGetInt64(out long value) ? value : throw RequestRefusedException.Malformed($"{name} is not an integer");
+    }
+
+    private static void Next(ref Utf8JsonReader reader, string name, bool isThere, JsonTokenType type)
+    {
+        if (isThere)
+        {
+            throw RequestRefusedException.Malformed($"the message has {name} twice");
+        }
+
+        reader.Read();
+        StrictJson.Expect(ref reader, type, name);
+    }
+}

@@ -1,0 +1,127 @@
+using System.Text.Json;
+using GoQueue.Broker.Requests;
+using GoQueue.Broker.Requests.Delayed;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+using GoQueue.Metadata.Topics;
+using GoQueue.Server.Api.Delayed;
+using GoQueue.Server.Protocols.Rest;
+using GoQueue.Server.Protocols.Rest.Json;
+using GoQueue.Server.Protocols.Routing;
+using GoQueue.Server.Runtime;
+using GoQueue.Server.Security;
+using GoQueue.Server.Security.Tenants;
+using Microsoft.Extensions.ObjectPool;
+
+namespace GoQueue.Server.Api.Publishing.Rest;
+
+/// <summary>
+/// <c>POST /v1/topics/{topic}/publish</c>: one message. The body is parsed straight into a record batch and the receipt is written straight into
+/// the response; nothing is made in between.
+/// </summary>
+internal sealed class PublishEndpoint(RestContext rest, BrokerPorts broker, KeylessSpread spread, ObjectPool<PublishScratch> scratches)
+{
+    public async Task HandleAsync(HttpContext context)
+    {
+        if (!PublishQuery.TryRead(context.Request, out PublishQuery publish, out Error error) || !rest.TopicOf(context).TryGet(out TopicImage? topic, out error))
+        {
+            await Problem.WriteAsync(context, error);
+            return;
+        }
+
+        PreparedMessage message;
+        using (RequestBody? body = await rest.ReadJsonAsync(context))
+        {
+            if (body is null)
+            {
+                return;
+            }
+
+            if (!Prepare(body.Span, topic, publish).TryGet(out message, out error))
+            {
+                await Problem.WriteAsync(context, error);
+                return;
+            }
+        }
+
+        TopicPartition partition = new(topic.Id, new PartitionIndex(message.Partition));
+        PublishReceipt receipt = message.DeliverAt is { } deliverAt
+            ? await ScheduleAsync(broker.Delayed.By(context.Caller()), topic, message, deliverAt)
+            : await rest.PublishAsync(new PublishRequest(partition, message.Batch, publish.Acks) { KnownPartitions = message.KnownPartitions });
+        if (!receipt.IsOk)
+        {
+            await Problem.WritePublishAsync(context, receipt.Error, publish.Producer is not null);
+            return;
+        }
+
+        await AnswerAsync(context, topic.Name, message.Partition, receipt, publish.Acks, message.DeliverAt);
+    }
+
+    public static Task AnswerAsync(HttpContext context, string topic, int partition, in PublishReceipt receipt, Acks acks, UnixMillis? deliverAt) =>
+        JsonReply.SendAsync(context, StatusCodes.Status200OK, (Topic: context.Shown(topic), Partition: partition, Receipt: receipt, Acks: acks, DeliverAt: deliverAt), static (json, in answer) =>
+        {
+            json.WriteStartObject();
+            json.WriteString("topic"u8, answer.Topic);
+            json.WriteNumber("partition"u8, answer.Receipt.Find(0).MovedTo?.Value ?? answer.Partition);
+            StoredMessageJson.Write(json, answer.Receipt.Find(0));
+            DeliveryTimes.Write(json, answer.Receipt.Find(0).IsRepeat ? null : answer.DeliverAt); // of a repeat, that of the first counts
+            DurabilityJson.Write(json, answer.Acks, answer.Receipt.Replicas, answer.Receipt.Flushed);
+            json.WriteEndObject();
+        });
+
+    private async ValueTask<PublishReceipt> ScheduleAsync(IDelayedRequests requests, TopicImage topic, PreparedMessage message, UnixMillis deliverAt)
+    {
+        using SharedBuffer batch = message.Batch;
+        DelayedMessage[] delayed = [new DelayedMessage(deliverAt, batch.Memory) { Id = message.DelayedId }];
+        PartitionIndex partition = new(message.Partition);
+        return message.KnownPartitions == 0 ? await requests.ScheduleAsync(new TopicPartition(topic.Id, partition), delayed) : await DelayedPlaces.ScheduleAsync(requests, topic, partition, delayed, rest.Now);
+    }
+
+    private Result<PreparedMessage> Prepare(ReadOnlySpan<byte> body, TopicImage topic, in PublishQuery publish)
+    {
+        PublishScratch scratch = scratches.Get();
+        try
+        {
+            Utf8JsonReader reader = new(body, StrictJson.ReaderOptions);
+            reader.Read();
+            ParsedMessage message = scratch.Parser.Read(ref reader, body);
+            StrictJson.ExpectEnd(ref reader);
+            if (publish.IdempotencyKey is { } idempotencyKey)
+            {
+                IdempotencyKey.Apply(idempotencyKey, null, ref message, body, scratch.Parser.Arena);
+            }
+
+            int partition = spread.Choose(topic, message, body, scratch.Parser.Arena, publish.KeylessOf(topic));
+            int knownPartitions = message.Partition is null ? topic.Partitions.Count : 0;
+            if (message is { Partition: null, IsDelayed: false } && (message.Id is not null || publish.Producer is not null))
+            {
+                TimeSpan window = publish.Producer is null ? TimeSpan.FromMilliseconds(topic.Settings.DeduplicationWindowMillis) : EarlierPlaces.ProducerWindow;
+                (PartitionIndex first, knownPartitions) = EarlierPlaces.FirstOf(topic, new PartitionIndex(partition), window, rest.Now);
+                partition = first.Value;
+            }
+
+            scratch.Builder.Reset(lane: message.Lane);
+            UnixMillis now = rest.Now;
+            UnixMillis? deliverAt = message.IsDelayed ? message.DeliverAt(broker.Delayed.Now) : null;
+            IdHash delayedId = deliverAt is null ? IdHash.None : DelayedIds.Of(message, body, scratch.Parser.Arena, topic, publish.Producer, 0);
+            return MessageAppender.TryAppend(scratch.Builder, message, scratch.Parser, body, now, topic.Settings.MaxMessageBytes)
+                ? new PreparedMessage(partition, publish.Producer is { } producer && deliverAt is null ? scratch.Builder.Build(producer.Id, producer.Epoch, 0) : scratch.Builder.Build(), deliverAt, delayedId, knownPartitions)
+                : new Error(ErrorCode.MessageTooLarge,
+                    $"the message exceeds the limit of {topic.Settings.MaxMessageBytes} bytes of topic {topic.Name}");
+        }
+        catch (RequestRefusedException refused)
+        {
+            return refused.Error;
+        }
+        catch (JsonException malformed)
+        {
+            return new Error(ErrorCode.MalformedRequest, $"the body is not valid JSON: {malformed.Message}");
+        }
+        finally
+        {
+            scratches.Return(scratch);
+        }
+    }
+
+    private readonly record struct PreparedMessage(int Partition, SharedBuffer Batch, UnixMillis? DeliverAt, IdHash DelayedId, int KnownPartitions);
+}

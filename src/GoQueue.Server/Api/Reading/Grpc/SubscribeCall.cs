@@ -1,0 +1,165 @@
+using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Requests;
+using GoQueue.Core;
+using GoQueue.Metadata.Topics;
+using GoQueue.Server.Configuration;
+using GoQueue.Server.Protocols.Grpc;
+using GoQueue.Server.Protocols.Routing;
+using Trailers = Grpc.Core.Metadata;
+using V1 = GoQueue.Contracts.V1;
+
+namespace GoQueue.Server.Api.Reading.Grpc;
+
+/// <summary>
+/// One <c>Subscribe</c>: fetches, writes, and fetches the next stretch while the client takes this one. What is held is bounded: one result being
+/// written, one fetched ahead, and what Kestrel buffers for one call. Reads only what is here, from a follower only for readers that allow it; else the
+/// status names the leader.
+/// </summary>
+/// <param name="maySend">Asked before so many bytes are sent: throws when the reader must not have them any more, and waits as quotas say.</param>
+internal sealed class SubscribeCall(
+    V1.SubscribeRequest request, PartitionTarget target, AnswerStream<ISubscriptionAnswer> answers, Func<long, ValueTask<TimeSpan>> maySend, IPartitionRoutes partitions, GrpcLimits limits, TimeProvider time)
+{
+    /// <summary>Response header: the epoch of the record before the offset asked for, when there is nothing to read there yet.</summary>
+    public const string LastEpochHeader = "goqueue-last-epoch";
+
+    /// <summary>Response header: the topic that is read. A later call that names it is told when another topic has its name.</summary>
+    public const string TopicIdHeader = "goqueue-topic-id";
+
+    private const int DefaultBytes = 1 << 20;
+
+    /// <summary>How long a follower may take to hear that what the reader has read is committed; longer, and the reader is better off at the leader.</summary>
+    private static readonly TimeSpan CatchUpWait = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>How long one fetch waits at the end of the log. Only how often an idle subscription goes round depends on it.</summary>
+    private static readonly TimeSpan IdleWait = TimeSpan.FromSeconds(30);
+
+    private readonly int maxBytes = request.MaxBytes == 0 ? DefaultBytes : Math.Min(request.MaxBytes, limits.MaxFetchBytes);
+
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        TopicPartition partition = target.Partition;
+        if (request.MaxMessages < 0 || request.MaxBytes < 0 || !Enum.IsDefined(request.Format))
+        {
+            throw Refusal.Of(ErrorCode.InvalidArgument,
+                "max_messages and max_bytes must not be negative, and format must be MESSAGES (1) or BATCHES (2)");
+        }
+
+        StartPosition start = new(request.HasOffset ? request.Offset : null, request.HasFromTimeMs ? request.FromTimeMs : null, request.Isolation);
+        if (start.Mistake(request.HasLastEpoch ? new LeaderEpoch(request.LastEpoch) : null) is { } mistake)
+        {
+            throw Refusal.Of(mistake);
+        }
+
+        // Where a time or the end is only the leader knows.
+        Offset from = (await start.ResolveAsync(request.FromFollower ? partitions : partitions.Here, partition, cancellationToken)).OrRefuse(partitions, partition);
+        FetchResult first = await FetchFirstAsync(partition, from, cancellationToken);
+        if (!first.IsOk)
+        {
+            first.Dispose();
+            throw Refusal.Of(first, partitions, partition);
+        }
+
+        try
+        {
+            Trailers headers = new() { { TopicIdHeader, target.Topic.Id.ToString() } };
+            if (first.Slices.Count == 0 && first.LastEpoch.Value >= 0)
+            {
+                headers.Add(LastEpochHeader, first.LastEpoch.ToString());
+            }
+
+            await answers.StartAsync(headers);
+        }
+        catch
+        {
+            first.Dispose(); // nobody else will
+            throw;
+        }
+
+        using ISubscriptionAnswer writer = request.Format == V1.SubscribeFormat.Batches
+            ? new BatchesWriter(answers, from, request.MaxMessages)
+            : new MessagesWriter(answers, partition.Partition, from, request.MaxMessages, maxBytes, time, target.Topic.Settings.CleanupPolicy == CleanupPolicy.Compact);
+        await PumpAsync(partition, first, writer, cancellationToken);
+    }
+
+    /// <summary>What there is now, or why the reader must not go on from there. What a follower or a new leader does not know yet it may know in a moment.</summary>
+    private async ValueTask<FetchResult> FetchFirstAsync(TopicPartition partition, Offset from, CancellationToken cancellationToken)
+    {
+        FetchRequest fetch = new(partition, from, maxBytes, TimeSpan.Zero)
+        {
+            MayReadFromFollower = request.FromFollower,
+            KnownEpoch = request.HasLeaderEpoch ? new LeaderEpoch(request.LeaderEpoch) : null,
+            LastEpoch = request.HasLastEpoch ? new LeaderEpoch(request.LastEpoch) : null,
+            MayReadUncommitted = request.Isolation == V1.Isolation.Uncommitted,
+        };
+        FetchResult first = await partitions.Here.FetchAsync(fetch, cancellationToken);
+        if (first.Error.Code != ErrorCode.OffsetNotAvailable)
+        {
+            return first;
+        }
+
+        first.Dispose();
+        return await partitions.Here.FetchAsync(fetch with { MaxWait = CatchUpWait }, cancellationToken);
+    }
+
+    private async Task PumpAsync(TopicPartition partition, FetchResult first, ISubscriptionAnswer writer, CancellationToken cancellationToken)
+    {
+        using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Task<FetchResult>? ahead = Task.FromResult(first);
+        try
+        {
+            while (true)
+            {
+                using FetchResult result = await ahead;
+                ahead = null;
+                if (!result.IsOk)
+                {
+                    throw Refusal.Of(result, partitions, partition);
+                }
+
+                await maySend(result.Slices.Sum(static slice => (long)slice.Length));
+
+                // Started before this result is written: the log is read while the socket drains.
+                ahead = FetchNextAsync(partition, result.NextOffset, result.LastEpoch, ending.Token);
+                await writer.SendAsync(result);
+                if (writer.IsDone)
+                {
+                    return;
+                }
+            }
+        }
+        finally
+        {
+            if (ahead is not null)
+            {
+                await ending.CancelAsync();
+                await ForgetAsync(ahead);
+            }
+        }
+    }
+
+    /// <summary>
+    /// The leadership that the reader began under is not asked for again, only the history it has read (E7): this node may lose the leadership, have its log cut and win
+    /// it back between two fetches.
+    /// </summary>
+    private Task<FetchResult> FetchNextAsync(TopicPartition partition, Offset from, LeaderEpoch last, CancellationToken cancellationToken) =>
+        partitions.Here.FetchAsync(
+            new FetchRequest(partition, from, maxBytes, IdleWait)
+            {
+                MayReadFromFollower = request.FromFollower,
+                LastEpoch = last.Value >= 0 ? last : null,
+                MayReadUncommitted = request.Isolation == V1.Isolation.Uncommitted,
+            },
+            cancellationToken).AsTask();
+
+    private static async Task ForgetAsync(Task<FetchResult> ahead)
+    {
+        try
+        {
+            (await ahead).Dispose();
+        }
+        catch (OperationCanceledException)
+        {
+            // It was cancelled because its result is not wanted any more.
+        }
+    }
+}

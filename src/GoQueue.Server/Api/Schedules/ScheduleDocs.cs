@@ -1,0 +1,128 @@
+using System.ComponentModel;
+using System.Text.Json;
+using GoQueue.Server.Api.Reading;
+using GoQueue.Server.Protocols.OpenApi;
+
+namespace GoQueue.Server.Api.Schedules;
+
+/// <summary>The description of the endpoints for recurring schedules.</summary>
+internal static class ScheduleDocs
+{
+    private const string Schedules = "Schedules";
+
+    private const string ScheduleExample = """
+        {"topic":"reports","name":"daily","partition":0,"cron":"0 9 * * MON-FRI","timeZone":"Europe/Berlin","nextRun":1767340800000,"producer":"ann","message":{"key":null,"value":"make the report","headers":{},"priority":"normal"}}
+        """;
+
+    private static readonly Parameter Count = new("count", "integer", $"Number of runs, 1 to {ScheduleEndpoints.MaxRuns}. Default {ScheduleEndpoints.DefaultRuns}.", "10");
+
+    public static readonly EndpointDoc Create = new(
+        "Create a schedule",
+        "The schedule publishes its message at each occurrence of an interval or a cron expression. The call is idempotent.",
+        Schedules,
+        [new(201, typeof(ScheduleAnswer), ScheduleExample), Fails(400), Fails(404), Fails(409), Fails(413), Fails(503)])
+    {
+        Body = new Takes(typeof(CreateScheduleBody), """{"topic":"reports","name":"daily","cron":"0 9 * * MON-FRI","timeZone":"Europe/Berlin","message":{"value":"make the report"}}"""),
+    };
+
+    public static readonly EndpointDoc List = new(
+        "List schedules",
+        "Returns the schedules of one topic or of all topics, without their messages.",
+        Schedules,
+        [new(200, typeof(ScheduleListAnswer), $$"""{"schedules":[{{ScheduleExample}}]}"""), Fails(400), Fails(404), Fails(503)])
+    {
+        Parameters = [new("topic", "string", "Only this topic.", "reports")],
+    };
+
+    public static readonly EndpointDoc Get = new("Get a schedule", "Includes the message and the next run time.", Schedules, [new(200, typeof(ScheduleAnswer), ScheduleExample), Fails(400), Fails(404), Fails(503)]);
+
+    public static readonly EndpointDoc Delete = new("Delete a schedule",
+        "After a successful response, the schedule publishes no more messages.", Schedules, [new(204, null), Fails(400), Fails(404), Fails(503)]);
+
+    public static readonly EndpointDoc Next = new("List the next runs of a schedule", "Milliseconds since 1970.", Schedules, [new(200, typeof(RunsAnswer), """{"runs":[1767340800000]}"""), Fails(400), Fails(404), Fails(503)])
+    {
+        Parameters = [Count],
+    };
+
+    public static readonly EndpointDoc Preview = new(
+        "Preview the runs of a schedule",
+        "Tests an interval or a cron expression without creating a schedule.",
+        Schedules,
+        [new(200, typeof(RunsAnswer), """{"runs":[1767340800000]}"""), Fails(400)])
+    {
+        Parameters =
+        [
+            new("every", "string", "Interval: a number with ms, s, m, h or d.", "10m"),
+            new("cron", "string", "Alternative to an interval: a cron expression with five or six fields.", "0 9 * * MON-FRI"),
+            new("timeZone", "string", "IANA name of the time zone for the cron expression. Default UTC.", "Europe/Berlin"),
+            new("startAt", "string", "Earliest time of a run.", "2026-01-31T12:00:00Z"),
+            Count,
+        ],
+    };
+
+    private static Returns Fails(int status) => new(status, typeof(ProblemAnswer));
+}
+
+/// <summary>A recurring schedule.</summary>
+internal sealed record ScheduleAnswer
+{
+    public required string Topic { get; init; }
+
+    public required string Name { get; init; }
+
+    [Description("The partition that receives the messages.")]
+    public required int Partition { get; init; }
+
+    [Description("Present for an interval schedule.")]
+    public long? EveryMs { get; init; }
+
+    [Description("Present for a cron schedule.")]
+    public string? Cron { get; init; }
+
+    [Description("Time zone of the cron expression.")]
+    public string? TimeZone { get; init; }
+
+    [Description("Milliseconds since 1970. Absent if the schedule started when it was created.")]
+    public long? StartAt { get; init; }
+
+    [Description("When the next message is due, milliseconds since 1970.")]
+    public required long NextRun { get; init; }
+
+    [Description("The user who created the schedule, or the client address if authentication is disabled. Null if unknown.")]
+    public string? Producer { get; init; }
+
+    [Description("Absent in lists.")]
+    public ScheduledContent? Message { get; init; }
+}
+
+/// <summary>The message of a schedule.</summary>
+internal sealed record ScheduledContent
+{
+    public string? Key { get; init; }
+
+    [Description("Replaces key if the key is not valid UTF-8.")]
+    public string? KeyBase64 { get; init; }
+
+    [Description("Null for a tombstone.")]
+    public string? Value { get; init; }
+
+    [Description("Replaces value if the value is not valid UTF-8.")]
+    public string? ValueBase64 { get; init; }
+
+    public required IReadOnlyDictionary<string, JsonElement> Headers { get; init; }
+
+    public required string Priority { get; init; }
+}
+
+/// <summary>Schedules by topic and name.</summary>
+internal sealed record ScheduleListAnswer
+{
+    public required IReadOnlyList<ScheduleAnswer> Schedules { get; init; }
+}
+
+/// <summary>Times of a schedule.</summary>
+internal sealed record RunsAnswer
+{
+    [Description("Milliseconds since 1970.")]
+    public required IReadOnlyList<long> Runs { get; init; }
+}

@@ -1,0 +1,232 @@
+using System.Text;
+using System.Text.Json;
+using GoQueue.Broker.Requests.Delayed;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Topics;
+using GoQueue.Server.Api.Publishing.Rest;
+using GoQueue.Server.Api.Reading.Rest;
+using GoQueue.Server.Configuration;
+using GoQueue.Server.Protocols.Rest;
+using GoQueue.Server.Protocols.Rest.Json;
+using GoQueue.Server.Protocols.Routing;
+using GoQueue.Server.Runtime;
+using GoQueue.Server.Security;
+using GoQueue.Server.Security.Tenants;
+using Microsoft.Extensions.ObjectPool;
+using V1 = GoQueue.Contracts.V1;
+
+namespace GoQueue.Server.Api.Schedules;
+
+/// <summary>Recurring schedules: create, list, get, delete, and their next times.</summary>
+internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, ObjectPool<PublishScratch> scratches)
+{
+    public const int DefaultRuns = 10;
+    public const int MaxRuns = 1000;
+
+    private static readonly string[] ListParameters = ["topic"];
+    private static readonly string[] NextParameters = ["count"];
+    private static readonly string[] PreviewParameters = ["every", "cron", "timeZone", "startAt", "count"];
+
+    public async Task CreateAsync(HttpContext context)
+    {
+        if (await rest.ReadAsync(context, RestJson.Strict.CreateScheduleBody) is not { } body)
+        {
+            return;
+        }
+
+        Result<ScheduleDescription> created = !rest.Topics.Describe(body.Topic).TryGet(out TopicImage? topic, out Error refused) || !RuleOf(body.Every, body.Cron, body.TimeZone, body.StartAt).TryGet(out ScheduleRule? rule, out refused)
+            || !Prepare(body.Message, topic).TryGet(out (PartitionIndex? Partition, byte[] Batch) message, out refused)
+            ? refused
+            : await broker.Schedules.By(context.Caller().Author).CreateAsync(topic, body.Name, rule, message.Partition, message.Batch, context.RequestAborted);
+        if (created.IsOk)
+        {
+            context.Response.Headers.Location = $"/v1/schedules/{context.Shown(body.Topic)}/{body.Name}";
+        }
+
+        await AnswerAsync(context, body.Topic, created, StatusCodes.Status201Created);
+    }
+
+    public async Task ListAsync(HttpContext context)
+    {
+        QueryReader query = new(context.Request.Query, ListParameters);
+        TopicImage? only = null;
+        if (query.Error is { } wrong || (query.Text("topic") is { } name && !(rest.Access.Refuse(context, AccessActions.Publish, ResourceKind.Topic, name) is { } denied ? denied : rest.Topics.Describe(name)).TryGet(out only, out wrong)))
+        {
+            await Problem.WriteAsync(context, wrong);
+            return;
+        }
+
+        TopicImage[] asked = only is null ? [.. rest.Topics.List().Where(topic => rest.Access.Decide(context.Caller(), AccessActions.Publish, ResourceKind.Topic, topic.Name).IsAllowed)] : [only];
+        if (!(await asked.AskAllAsync(broker.Schedules.ListAsync, context.RequestAborted)).TryGet(out (TopicImage Topic, ScheduleDescription[] Schedules)[]? found, out Error refused))
+        {
+            await Problem.WriteAsync(context, refused);
+            return;
+        }
+
+        List<(string Topic, ScheduleDescription Schedule)> all = [.. found.SelectMany(one => one.Schedules.Select(schedule => (context.Shown(one.Topic.Name), schedule)))];
+
+        await JsonReply.SendAsync(context, StatusCodes.Status200OK, all, static (json, in schedules) =>
+        {
+            json.WriteStartObject();
+            json.WriteStartArray("schedules"u8);
+            foreach ((string topic, ScheduleDescription schedule) in schedules)
+            {
+                Write(json, topic, schedule);
+            }
+
+            json.WriteEndArray();
+            json.WriteEndObject();
+        });
+    }
+
+    public async Task GetAsync(HttpContext context) => await AnswerAsync(context, TopicOf(context), await FindAsync(context), StatusCodes.Status200OK);
+
+    public Task DeleteAsync(HttpContext context) => PlannedCall.AnswerAsync(
+        context, new V1.SchedulesDeleteRequest { Topic = TopicOf(context), Name = NameOf(context) }, (request, cancellationToken) => ScheduleDeletion.DeleteAsync(broker, request, cancellationToken));
+
+    public async Task NextAsync(HttpContext context)
+    {
+        QueryReader query = new(context.Request.Query, NextParameters);
+        int count = query.Number("count", DefaultRuns, 1, MaxRuns);
+        await AnswerAsync(context, query.Error is { } wrong ? wrong
+            : (await FindAsync(context)).TryGet(out ScheduleDescription? schedule, out Error refused) ? broker.Schedules.Preview(schedule.Rule, schedule.NextRun, count)
+            : refused);
+    }
+
+    /// <summary>The times of a rule that there is no schedule for yet.</summary>
+    public Task PreviewAsync(HttpContext context)
+    {
+        QueryReader query = new(context.Request.Query, PreviewParameters);
+        int count = query.Number("count", DefaultRuns, 1, MaxRuns);
+        return AnswerAsync(context, query.Error is { } wrong ? wrong
+            : RuleOf(query.Text("every"), query.Text("cron"), query.Text("timeZone"), query.Text("startAt")).TryGet(out ScheduleRule? rule, out Error refused) ? broker.Schedules.Preview(rule, null, count)
+            : refused);
+    }
+
+    private static string TopicOf(HttpContext context) => (string)context.Request.RouteValues["topic"]!;
+
+    private static string NameOf(HttpContext context) => (string)context.Request.RouteValues["schedule"]!;
+
+    private async Task<Result<ScheduleDescription>> FindAsync(HttpContext context) =>
+        rest.TopicOf(context).TryGet(out TopicImage? topic, out Error refused) ? await broker.Schedules.GetAsync(topic, NameOf(context), context.RequestAborted) : refused;
+
+    private static Result<ScheduleRule> RuleOf(string? every, string? cron, string? timeZone, string? startAt)
+    {
+        TimeSpan interval = default;
+        if (every is not null && !OptionKinds.TryDuration(every, out interval))
+        {
+            return new Error(ErrorCode.InvalidArgument, $"every is '{StrictJson.Shorten(every)}', expected a number with ms, s, m, h or d, such as 10m");
+        }
+
+        UnixMillis start = UnixMillis.None;
+        if (startAt is not null && DeliveryTimes.WhyNotInstant(startAt, out start) is { } wrong)
+        {
+            return new Error(ErrorCode.InvalidArgument, $"startAt {wrong}");
+        }
+
+        return new ScheduleRule { EveryMillis = (long)interval.TotalMilliseconds, Cron = cron ?? string.Empty, TimeZone = timeZone ?? string.Empty, StartAt = start };
+    }
+
+    /// <summary>By the rules of a publish.</summary>
+    private Result<(PartitionIndex? Partition, byte[] Batch)> Prepare(JsonElement element, TopicImage topic)
+    {
+        byte[] body = Encoding.UTF8.GetBytes(element.GetRawText());
+        PublishScratch scratch = scratches.Get();
+        try
+        {
+            Utf8JsonReader reader = new(body, StrictJson.ReaderOptions);
+            reader.Read();
+            ParsedMessage message = scratch.Parser.Read(ref reader, body);
+            if (message.Delivery is not null)
+            {
+                return new Error(ErrorCode.InvalidArgument, "the message of a schedule cannot have a delay: use startAt");
+            }
+
+            if (message.Partition is { } asked && asked >= topic.Partitions.Count)
+            {
+                return RestContext.UnknownPartition(topic, asked);
+            }
+
+            scratch.Builder.Reset(lane: message.Lane);
+            if (!MessageAppender.TryAppend(scratch.Builder, message, scratch.Parser, body, rest.Now, topic.Settings.MaxMessageBytes))
+            {
+                return new Error(ErrorCode.MessageTooLarge,
+                    $"the message exceeds the limit of {topic.Settings.MaxMessageBytes} bytes of topic {topic.Name}");
+            }
+
+            using SharedBuffer batch = scratch.Builder.Build();
+            return (message.Partition is { } partition ? new PartitionIndex(partition) : null, batch.Span.ToArray());
+        }
+        catch (RequestRefusedException refused)
+        {
+            return refused.Error;
+        }
+        catch (JsonException malformed)
+        {
+            return new Error(ErrorCode.MalformedRequest, $"the message is not valid JSON: {malformed.Message}");
+        }
+        finally
+        {
+            scratches.Return(scratch);
+        }
+    }
+
+    private static Task AnswerAsync(HttpContext context, string topic, Result<ScheduleDescription> result, int status) => result.TryGet(out ScheduleDescription? schedule, out Error refused)
+        ? JsonReply.SendAsync(context, status, (Topic: context.Shown(topic), Schedule: schedule), static (json, in answer) => Write(json, answer.Topic, answer.Schedule))
+        : Problem.WriteAsync(context, refused);
+
+    private static Task AnswerAsync(HttpContext context, Result<UnixMillis[]> result) => result.TryGet(out UnixMillis[]? runs, out Error refused)
+        ? JsonReply.SendAsync(context, StatusCodes.Status200OK, runs, static (json, in answer) =>
+        {
+            json.WriteStartObject();
+            json.WriteStartArray("runs"u8);
+            foreach (UnixMillis run in answer)
+            {
+                json.WriteNumberValue(run.Value);
+            }
+
+            json.WriteEndArray();
+            json.WriteEndObject();
+        })
+        : Problem.WriteAsync(context, refused);
+
+    private static void Write(Utf8JsonWriter json, string topic, ScheduleDescription schedule)
+    {
+        ScheduleRule rule = schedule.Rule;
+        json.WriteStartObject();
+        json.WriteString("topic"u8, topic);
+        json.WriteString("name"u8, schedule.Name);
+        json.WriteNumber("partition"u8, schedule.Partition.Value);
+        if (rule.Cron.Length > 0)
+        {
+            json.WriteString("cron"u8, rule.Cron);
+            json.WriteString("timeZone"u8, rule.TimeZone);
+        }
+        else
+        {
+            json.WriteNumber("everyMs"u8, rule.EveryMillis);
+        }
+
+        if (!rule.StartAt.IsNone)
+        {
+            json.WriteNumber("startAt"u8, rule.StartAt.Value);
+        }
+
+        json.WriteNumber("nextRun"u8, schedule.NextRun.Value);
+        json.WriteString("producer"u8, schedule.Producer);
+        if (!schedule.Batch.IsEmpty)
+        {
+            using RecordBatchReader reader = RecordBatchReader.Open(schedule.Batch.Span, RecordReadLimits.Default, out _);
+            foreach (Record record in reader)
+            {
+                json.WriteStartObject("message"u8);
+                new MessageFields(json).WriteContent(record, reader.Header.Lane);
+                json.WriteEndObject();
+            }
+        }
+
+        json.WriteEndObject();
+    }
+}

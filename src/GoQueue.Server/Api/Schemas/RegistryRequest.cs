@@ -1,0 +1,143 @@
+using System.Text.Json;
+using GoQueue.Broker.Requests.Schemas;
+using GoQueue.Core;
+using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Schemas;
+using GoQueue.Server.Protocols.Rest;
+using GoQueue.Server.Protocols.Rest.Json;
+using GoQueue.Server.Security;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace GoQueue.Server.Api.Schemas;
+
+/// <summary>Reads what clients of schema registries send.</summary>
+internal static class RegistryRequest
+{
+    private static readonly JsonDocumentOptions Strict = new() { MaxDepth = StrictJson.MaxDepth, AllowDuplicateProperties = false };
+
+    public static string SubjectOf(HttpContext context) => (string)context.Request.RouteValues["subject"]!;
+
+    /// <summary>
+    /// Puts the subject into the values of the route from the bytes of the path as they were sent, before anybody asks who may use it: in what the server decodes, a slash in a name looks like a sequence in it
+    /// that means one.
+    /// </summary>
+    public static void RestoreSubject(HttpContext context)
+    {
+        if (!context.Request.RouteValues.ContainsKey("subject") || !context.Request.Path.StartsWithSegments("/schemas", StringComparison.Ordinal))
+        {
+            return;
+        }
+
+        string target = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
+        string path = target.StartsWith('/') ? target.Split('?')[0] : new Uri(target).AbsolutePath;
+        string[] parts = path.Split('/');
+        int mark = Array.FindIndex(parts, 2, static part => part is "subjects" or "config" or "mode");
+        context.Request.RouteValues["subject"] = Uri.UnescapeDataString(parts[mark + 1]);
+    }
+
+    /// <summary>Some clients write them with a capital.</summary>
+    public static bool Flag(HttpContext context, string name, bool otherwise = false) => bool.TryParse(context.Request.Query[name], out bool value) ? value : otherwise;
+
+    public static int Number(HttpContext context, string name, int otherwise) => int.TryParse(context.Request.Query[name], out int value) && value >= 0 ? value : otherwise;
+
+    /// <summary>The number in the path; 0 for the latest. Null: it is not one.</summary>
+    public static int? VersionOf(HttpContext context) => (string?)context.Request.RouteValues["version"] switch
+    {
+        "latest" or "-1" => 0,
+        string text when int.TryParse(text, System.Globalization.NumberStyles.None, null, out int version) && version >= 1 => version,
+        _ => null,
+    };
+
+    public static Task RefuseVersionAsync(HttpContext context) =>
+        RegistryReply.RefuseAsync(context, 422, 42202, $"'{context.Request.RouteValues["version"]}' is not a version: use a number of 1 or more, or latest");
+
+    public static async ValueTask<Result<JsonElement>> ReadObjectAsync(RestContext rest, HttpContext context)
+    {
+        if (!(await rest.ReadBodyAsync(context)).TryGet(out RequestBody? body, out Error refused))
+        {
+            return refused;
+        }
+
+        using (body)
+        {
+            try
+            {
+                Utf8JsonReader reader = new(body.Span, new JsonReaderOptions { MaxDepth = Strict.MaxDepth });
+                using JsonDocument document = JsonDocument.ParseValue(ref reader);
+                return document.RootElement.ValueKind != JsonValueKind.Object ? new Error(ErrorCode.MalformedRequest, "the body is not a JSON object")
+                    : reader.Read() ? new Error(ErrorCode.MalformedRequest, "unexpected data follows the JSON object")
+                    : document.RootElement.Clone();
+            }
+            catch (JsonException malformed)
+            {
+                return new Error(ErrorCode.MalformedRequest, $"the body is not JSON: {malformed.Message}");
+            }
+        }
+    }
+
+    public static async ValueTask<Result<SchemaDraft>> ReadSchemaAsync(RestContext rest, HttpContext context)
+    {
+        if (!(await ReadObjectAsync(rest, context)).TryGet(out JsonElement body, out Error refused))
+        {
+            return refused;
+        }
+
+        try
+        {
+            Result<SchemaDraft> draft = ToDraft(body, Flag(context, "normalize"));
+            return draft.IsOk ? AuthorizeReferences(rest.Access, context, draft.Value) : draft;
+        }
+        catch (Exception wrong) when (wrong is InvalidOperationException or FormatException or KeyNotFoundException)
+        {
+            return new Error(ErrorCode.MalformedRequest, "the body has a field of another type; expected are schema, schemaType, references (name, subject, version), id and version");
+        }
+    }
+
+    /// <summary>A reference exposes the referenced schema and blocks its deletion, so the caller must be allowed to describe it.</summary>
+    private static Result<SchemaDraft> AuthorizeReferences(AccessGate access, HttpContext context, SchemaDraft draft)
+    {
+        SchemaReference[] references = [.. draft.References.Select(one => one with { Subject = access.Enter(context, one.Subject) })];
+        foreach (SchemaReference reference in references)
+        {
+            if (access.Refuse(context, AccessActions.Describe, ResourceKind.Schema, reference.Subject) is { } denied)
+            {
+                return denied;
+            }
+        }
+
+        return draft with { References = references };
+    }
+
+    private static Result<SchemaDraft> ToDraft(JsonElement body, bool isNormalized)
+    {
+        if (Text(body, "schema") is not { } schema)
+        {
+            return new Error(ErrorCode.InvalidSchema, "the body lacks the field 'schema', which must contain the schema as a string");
+        }
+
+        // Silence would look like success: nobody here would keep them, or act by them.
+        if (Array.Find((string[])["metadata", "ruleSet", "schemaTagsToAdd", "schemaTagsToRemove"], name => IsGiven(body, name)) is { } unknown)
+        {
+            return new Error(ErrorCode.InvalidSchema, $"the field '{unknown}' is not supported by this registry; omit it");
+        }
+
+        if (SchemaNames.ParseType(Text(body, "schemaType") ?? "AVRO") is not { } type)
+        {
+            return new Error(ErrorCode.InvalidSchema, $"unknown schema type '{Text(body, "schemaType")}'; use AVRO, JSON or PROTOBUF");
+        }
+
+        SchemaReference[] references = IsGiven(body, "references")
+            ? [.. body.GetProperty("references").EnumerateArray().Select(static one => new SchemaReference(one.GetProperty("name").GetString()!, one.GetProperty("subject").GetString()!, one.GetProperty("version").GetInt32()))]
+            : [];
+        return Array.Exists(references, static one => one.Name is null || SubjectName.Validate(one.Subject ?? string.Empty) is not null)
+            ? new Error(ErrorCode.InvalidSchema, "a reference has no name or no subject")
+            : new SchemaDraft(type, schema, references) { IsNormalized = isNormalized, Id = Number(body, "id"), Version = Number(body, "version") };
+    }
+
+    private static bool IsGiven(JsonElement body, string name) => body.TryGetProperty(name, out JsonElement value) && value.ValueKind != JsonValueKind.Null;
+
+    public static string? Text(JsonElement body, string name) => IsGiven(body, name) ? body.GetProperty(name).GetString() : null;
+
+    /// <summary>Clients write -1 for none.</summary>
+    private static int Number(JsonElement body, string name) => IsGiven(body, name) ? Math.Max(0, body.GetProperty(name).GetInt32()) : 0;
+}

@@ -1,0 +1,119 @@
+using System.Text;
+using GoQueue.Core;
+using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Schemas;
+using GoQueue.Server.Runtime;
+using GoQueue.Server.Security;
+using GoQueue.Server.Security.Tenants;
+
+namespace GoQueue.Server.Api.Schemas;
+
+/// <summary>Schemas by their ids, which mean the same for ever.</summary>
+internal sealed class SchemaEndpoints(BrokerPorts broker, AccessGate access)
+{
+    /// <summary>The text, or what <c>?format=serialized</c> stands for.</summary>
+    public static Result<string> TextOf(BrokerPorts broker, HttpContext context, SchemaImage schema) =>
+        context.Request.Query["format"] == "serialized" ? broker.Schemas.Serialize(schema) : schema.Text;
+
+    /// <summary>The schema as it is; JSON itself for those that are written in it.</summary>
+    public static Task SendTextAsync(HttpContext context, string text)
+    {
+        context.Response.ContentType = RegistryReply.MediaType;
+        byte[] bytes = Encoding.UTF8.GetBytes(text);
+        context.Response.ContentLength = bytes.Length;
+        return context.Response.Body.WriteAsync(bytes, context.RequestAborted).AsTask();
+    }
+
+    public Task GetAsync(HttpContext context) => WithSchemaAsync(context, schema => AnswerAsync(context, schema));
+
+    public Task GetTextAsync(HttpContext context) => WithSchemaAsync(context, schema => SendTextAsync(context, schema.Text));
+
+    public async Task GetByGuidAsync(HttpContext context)
+    {
+        Result<SchemaRegistry> registry = await broker.Schemas.ReadAsync(context.RequestAborted);
+        SchemaImage? schema = null;
+        bool isThere = registry.IsOk && Guid.TryParse((string?)context.Request.RouteValues["guid"], out Guid guid) && registry.Value.TryGetSchema(guid, out schema) && Shows(context, schema);
+        await (isThere ? AnswerAsync(context, schema!) : RegistryReply.RefuseAsync(context, registry.IsOk ? new Error(ErrorCode.UnknownSchema, "no schema has this guid") : registry.Error));
+    }
+
+    public Task ListSubjectsAsync(HttpContext context) => WithPlacesAsync(context, places => json => SchemaJson.Write(json, places.Select(place => context.Shown(place.Subject.Name)).Distinct()));
+
+    public Task ListVersionsAsync(HttpContext context) => WithPlacesAsync(context, places => json =>
+    {
+        json.WriteStartArray();
+        foreach ((SubjectImage subject, SubjectVersion version) in places)
+        {
+            json.WriteStartObject();
+            json.WriteString("subject"u8, context.Shown(subject.Name));
+            json.WriteNumber("version"u8, version.Version);
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
+    });
+
+    /// <summary>The versions of all subjects, or the latest of each.</summary>
+    public async Task ListAsync(HttpContext context)
+    {
+        if (!(await broker.Schemas.ReadAsync(context.RequestAborted)).TryGet(out SchemaRegistry? registry, out Error error))
+        {
+            await RegistryReply.RefuseAsync(context, error);
+            return;
+        }
+
+        string prefix = context.Request.Query["subjectPrefix"].ToString();
+        bool isLatestOnly = RegistryRequest.Flag(context, "latestOnly");
+        bool includesDeleted = RegistryRequest.Flag(context, "deleted");
+        IEnumerable<(SubjectImage Subject, SubjectVersion Version)> all = registry.All.Where(subject => subject.Name.StartsWith(prefix, StringComparison.Ordinal) && access.Shows(context, ResourceKind.Schema, subject.Name))
+            .SelectMany(subject => (includesDeleted ? subject.Versions : subject.Live).TakeLast(isLatestOnly ? 1 : int.MaxValue).Select(version => (subject, version)))
+            .Skip(RegistryRequest.Number(context, "offset", 0))
+            .Take(RegistryRequest.Number(context, "limit", 1000));
+        await RegistryReply.SendAsync(context, json =>
+        {
+            json.WriteStartArray();
+            foreach ((SubjectImage subject, SubjectVersion version) in all)
+            {
+                if (registry.TryGetSchema(version.SchemaId, out SchemaImage? schema))
+                {
+                    SchemaJson.Write(json, context, schema, schema.Text, subject.Name, version.Version);
+                }
+            }
+
+            json.WriteEndArray();
+        });
+    }
+
+    public Task ListTypesAsync(HttpContext context) => RegistryReply.SendAsync(context, static json => SchemaJson.Write(json, Enum.GetValues<SchemaType>().Select(SchemaNames.Of)));
+
+    /// <summary>There is the default one alone.</summary>
+    public Task ListContextsAsync(HttpContext context) => RegistryReply.SendAsync(context, static json => SchemaJson.Write(json, ["."]));
+
+    /// <summary>Clients ask whether a topic has subjects of other names before they take the usual ones. None has.</summary>
+    public Task ListAssociationsAsync(HttpContext context) => RegistryReply.SendAsync(context, static json => SchemaJson.Write(json, Array.Empty<string>()));
+
+    private Task AnswerAsync(HttpContext context, SchemaImage schema) => TextOf(broker, context, schema).TryGet(out string? text, out Error error)
+        ? RegistryReply.SendAsync(context, json => SchemaJson.Write(json, context, schema, text))
+        : RegistryReply.RefuseAsync(context, error);
+
+    private async Task WithSchemaAsync(HttpContext context, Func<SchemaImage, Task> answer)
+    {
+        Result<SchemaImage> found = int.TryParse((string?)context.Request.RouteValues["id"], out int id)
+            ? await broker.Schemas.FindAsync(id, context.RequestAborted)
+            : new Error(ErrorCode.UnknownSchema, "the id in the path is not a number");
+        found = found.IsOk && !Shows(context, found.Value) ? new Error(ErrorCode.UnknownSchema, $"no schema has the id {id}") : found;
+        await (found.IsOk ? answer(found.Value) : RegistryReply.RefuseAsync(context, found.Error));
+    }
+
+    /// <summary>Whoever may see a subject may see its schemas.</summary>
+    private bool Shows(HttpContext context, SchemaImage schema) => !access.IsOn || broker.Image.Schemas.VersionsOf(schema.Id).Any(place => access.Shows(context, ResourceKind.Schema, place.Subject.Name));
+
+    private Task WithPlacesAsync(HttpContext context, Func<IEnumerable<(SubjectImage Subject, SubjectVersion Version)>, Action<System.Text.Json.Utf8JsonWriter>> write) =>
+        WithSchemaAsync(context, async schema =>
+        {
+            Result<SchemaRegistry> registry = await broker.Schemas.ReadAsync(context.RequestAborted);
+            bool includesDeleted = RegistryRequest.Flag(context, "deleted");
+            await (registry.IsOk
+                ? RegistryReply.SendAsync(context, write(registry.Value.VersionsOf(schema.Id).Where(place => (includesDeleted || !place.Version.IsDeleted) && access.Shows(context, ResourceKind.Schema, place.Subject.Name))))
+                : RegistryReply.RefuseAsync(context, registry.Error));
+        });
+}

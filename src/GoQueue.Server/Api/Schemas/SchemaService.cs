@@ -1,0 +1,172 @@
+using Google.Protobuf.Collections;
+using GoQueue.Broker.Requests.Schemas;
+using GoQueue.Core;
+using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Schemas;
+using GoQueue.Server.Api.Plans;
+using GoQueue.Server.Protocols.Grpc;
+using GoQueue.Server.Runtime;
+using GoQueue.Server.Security;
+using Grpc.Core;
+using V1 = GoQueue.Contracts.V1;
+
+namespace GoQueue.Server.Api.Schemas;
+
+/// <summary><c>goqueue.v1.Schemas</c> over gRPC. Each call translates and asks the broker.</summary>
+internal sealed class SchemaService(BrokerPorts broker, ActPlans plans, AccessGate access) : V1.Schemas.SchemasBase
+{
+    [Needs(AccessActions.Create, ResourceKind.Schema)]
+    [Needs(AccessActions.Describe, ResourceKind.Schema, "references.subject")]
+    public override async Task<V1.SchemasRegisterResponse> Register(V1.SchemasRegisterRequest request, ServerCallContext context)
+    {
+        SchemaDraft draft = DraftOf(request.Language, request.Text, request.References) with { Id = request.Id, Version = request.Version };
+        return new V1.SchemasRegisterResponse { Schema = ToWire((await broker.Schemas.RegisterAsync(request.Subject, draft, context.CancellationToken)).OrRefuse()) };
+    }
+
+    [Needs(AccessActions.Describe, ResourceKind.Schema)]
+    [Needs(AccessActions.Describe, ResourceKind.Schema, "references.subject")]
+    public override async Task<V1.SchemasCheckResponse> Check(V1.SchemasCheckRequest request, ServerCallContext context)
+    {
+        SchemaDraft draft = DraftOf(request.Language, request.Text, request.References);
+        return new V1.SchemasCheckResponse { Problems = { (await broker.Schemas.CheckAsync(request.Subject, null, draft, context.CancellationToken)).OrRefuse() } };
+    }
+
+    [NeedsNoRight]
+    public override async Task<V1.SchemasGetResponse> Get(V1.SchemasGetRequest request, ServerCallContext context)
+    {
+        // A hidden schema gets the same error as one that does not exist.
+        HttpContext http = context.GetHttpContext();
+        if (request.Id == 0 && !access.Shows(http, ResourceKind.Schema, request.Subject))
+        {
+            throw Refusal.Of(ErrorCode.UnknownSubject, $"subject '{request.Subject}' does not exist");
+        }
+
+        V1.Schema schema = request.Id != 0
+            ? ToWire((await broker.Schemas.FindAsync(request.Id, context.CancellationToken)).OrRefuse())
+            : ToWire(Find((await broker.Schemas.ReadAsync(context.CancellationToken)).OrRefuse(), request.Subject, request.Version));
+        if (request.Id != 0 && access.IsOn
+            && !broker.Image.Schemas.VersionsOf(schema.Id).Any(one => access.Shows(http, ResourceKind.Schema, one.Subject.Name)))
+        {
+            throw Refusal.Of(ErrorCode.UnknownSchema, $"no schema has the id {request.Id}");
+        }
+
+        V1.SchemasGetResponse answer = new() { Schema = schema };
+        if (request.WithReferences && schema.References.Count > 0)
+        {
+            AddReferences((await broker.Schemas.ReadAsync(context.CancellationToken)).OrRefuse(), schema, answer.References);
+        }
+
+        return answer;
+    }
+
+    [NeedsNoRight]
+    public override async Task<V1.SchemasListResponse> List(V1.SchemasListRequest request, ServerCallContext context)
+    {
+        SchemaRegistry registry = (await broker.Schemas.ReadAsync(context.CancellationToken)).OrRefuse();
+        string prefix = access.Enter(context.GetHttpContext(), request.Prefix);
+        return new V1.SchemasListResponse
+        {
+            Subjects = { registry.All.Where(subject => subject.IsLive && subject.Name.StartsWith(prefix, StringComparison.Ordinal) && access.Shows(context.GetHttpContext(), ResourceKind.Schema, subject.Name)).Select(subject => Summary(registry, subject)) },
+        };
+    }
+
+    [Needs(AccessActions.Delete, ResourceKind.Schema)]
+    public override async Task<V1.SchemasDeleteResponse> Delete(V1.SchemasDeleteRequest request, ServerCallContext context)
+    {
+        Planned<IReadOnlyList<int>> ran = (await plans.RunAsync(
+            request, acts => acts.Schemas.DeleteAsync(request.Subject, request.Version == 0 ? null : request.Version, request.Permanently, context.CancellationToken), context.CancellationToken)).OrRefuse();
+        return new V1.SchemasDeleteResponse { Plan = ran.Plan, Versions = { ran.Answer ?? [] } };
+    }
+
+    [Needs(AccessActions.Alter, ResourceKind.Schema, NeedsAttribute.Handler)]
+    public override async Task<V1.SchemasSetCompatibilityResponse> SetCompatibility(V1.SchemasSetCompatibilityRequest request, ServerCallContext context)
+    {
+        if (access.Refuse(context.GetHttpContext(), AccessActions.Alter, request.Subject.Length == 0 ? ResourceKind.Cluster : ResourceKind.Schema, request.Subject) is { } denied)
+        {
+            throw Refusal.Of(denied.Code, denied.Detail);
+        }
+
+        CompatibilityLevel? level = request.Compatibility == V1.SchemaCompatibility.Unspecified ? null
+            : Enum.IsDefined(request.Compatibility) ? (CompatibilityLevel)request.Compatibility
+            : throw Refusal.Of(ErrorCode.InvalidArgument, $"unknown compatibility level {(int)request.Compatibility}");
+        Result<V1.Plan?> ran = await plans.RunAsync(request, acts => ActPlans.RefusalOf(acts.Schemas.SetCompatibilityAsync(request.Subject.Length == 0 ? null : request.Subject, level, context.CancellationToken)), context.CancellationToken);
+        return new V1.SchemasSetCompatibilityResponse { Plan = ran.OrRefuse() };
+    }
+
+    [Needs(AccessActions.Alter, ResourceKind.Schema)]
+    public override async Task<V1.SchemasSetModeResponse> SetMode(V1.SchemasSetModeRequest request, ServerCallContext context)
+    {
+        SchemaMode? mode = request.Mode == V1.SchemaMode.Unspecified ? null
+            : Enum.IsDefined(request.Mode) ? (SchemaMode)request.Mode
+            : throw Refusal.Of(ErrorCode.InvalidArgument, $"unknown mode {(int)request.Mode}");
+        Result<V1.Plan?> ran = request.Subject.Length == 0
+            ? new Error(ErrorCode.InvalidArgument, "the mode of the whole registry is set at /schemas/mode")
+            : await plans.RunAsync(request, acts => ActPlans.RefusalOf(acts.Schemas.SetModeAsync(request.Subject, mode, isForced: false, context.CancellationToken)), context.CancellationToken);
+        return new V1.SchemasSetModeResponse { Plan = ran.OrRefuse() };
+    }
+
+    private static SchemaDraft DraftOf(V1.SchemaLanguage language, string text, RepeatedField<V1.SchemaLink> references)
+    {
+        SchemaType type = language == V1.SchemaLanguage.Unspecified ? SchemaType.Avro
+            : Enum.IsDefined(language) ? (SchemaType)language
+            : throw Refusal.Of(ErrorCode.InvalidArgument, $"unknown schema language {(int)language}");
+        return new SchemaDraft(type, text, [.. references.Select(static one => new SchemaReference(one.Name, one.Subject, one.Version))]);
+    }
+
+    private static RegisteredSchema Find(SchemaRegistry registry, string name, int version)
+    {
+        if (!registry.TryGetSubject(name, out SubjectImage? subject) || !subject.IsLive)
+        {
+            throw Refusal.Of(ErrorCode.UnknownSubject, $"subject '{name}' does not exist");
+        }
+
+        SubjectVersion found = subject.Live.LastOrDefault(known => version == 0 || known.Version == version);
+        return registry.TryGetSchema(found.SchemaId, out SchemaImage? schema)
+            ? new RegisteredSchema(name, found, schema)
+            : throw Refusal.Of(ErrorCode.UnknownSchemaVersion, $"subject '{name}' has no version {version}");
+    }
+
+    private static void AddReferences(SchemaRegistry registry, V1.Schema of, RepeatedField<V1.Schema> all)
+    {
+        foreach (V1.SchemaLink link in of.References)
+        {
+            bool isNew = !all.Any(known => known.Subject == link.Subject && known.Version == link.Version);
+            if (isNew && registry.TryGetSubject(link.Subject, out SubjectImage? subject) && subject.Find(link.Version) is { } version && registry.TryGetSchema(version.SchemaId, out SchemaImage? schema))
+            {
+                V1.Schema found = ToWire(new RegisteredSchema(link.Subject, version, schema));
+                all.Add(found);
+                AddReferences(registry, found, all);
+            }
+        }
+    }
+
+    private static V1.SchemaSubject Summary(SchemaRegistry registry, SubjectImage subject)
+    {
+        SubjectVersion latest = subject.Live.Last();
+        registry.TryGetSchema(latest.SchemaId, out SchemaImage? schema);
+        return new V1.SchemaSubject
+        {
+            Subject = subject.Name,
+            Versions = { subject.Live.Select(static version => version.Version) },
+            LatestId = latest.SchemaId,
+            Language = (V1.SchemaLanguage)(schema?.Type ?? 0),
+            Compatibility = (V1.SchemaCompatibility)(subject.Compatibility ?? registry.Compatibility),
+        };
+    }
+
+    private static V1.Schema ToWire(RegisteredSchema registered)
+    {
+        V1.Schema wire = ToWire(registered.Schema);
+        wire.Subject = registered.Subject;
+        wire.Version = registered.Version.Version;
+        return wire;
+    }
+
+    private static V1.Schema ToWire(SchemaImage schema) => new()
+    {
+        Id = schema.Id,
+        Language = (V1.SchemaLanguage)schema.Type,
+        Text = schema.Text,
+        References = { schema.References.Select(static one => new V1.SchemaLink { Name = one.Name, Subject = one.Subject, Version = one.Version }) },
+    };
+}

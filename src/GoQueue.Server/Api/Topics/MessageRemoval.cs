@@ -1,0 +1,50 @@
+using System.Globalization;
+using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Requests;
+using GoQueue.Broker.Requests.Groups;
+using GoQueue.Core;
+using GoQueue.Metadata.Planning;
+using GoQueue.Metadata.Topics;
+using GoQueue.Server.Api.Plans;
+using V1 = GoQueue.Contracts.V1;
+
+namespace GoQueue.Server.Api.Topics;
+
+/// <summary>Deletes the oldest messages of a partition, for REST and gRPC alike, or says how many would go. Codes: those of <see cref="MessageDeletion"/>.</summary>
+internal sealed class MessageRemoval(IPartitionRoutes partitions, Func<IGroupRequests> groups)
+{
+    /// <param name="before">The first that is kept; none for everything there is.</param>
+    public async ValueTask<Result<V1.DeleteMessagesResponse>> DeleteAsync(V1.IPlannedRequest choice, TopicImage topic, TopicPartition partition, Offset before, CancellationToken cancellationToken)
+    {
+        V1.DeleteMessagesResponse answer = new();
+        Result<V1.Plan?> ran = await ActPlans.RunAsync(choice, LookAsync, DeleteAsync);
+        answer.Plan = ran.IsOk ? ran.Value : null;
+        return ran.IsOk ? answer : ran.Error;
+
+        async ValueTask<Result<IReadOnlyList<PlannedChange>>> LookAsync()
+        {
+            if (!(await partitions.OffsetsAsync(partition, cancellationToken)).TryGet(out PartitionOffsets offsets, out Error refused))
+            {
+                return refused;
+            }
+
+            if (MessageDeletion.WhyNot(topic.Settings.CleanupPolicy, partition.Partition, before, offsets.HighWatermark) is { } wrong)
+            {
+                return wrong;
+            }
+
+            before = before.IsNone ? offsets.HighWatermark : before; // what comes after this look was not shown, and stays
+            return before <= offsets.LogStart ? (PlannedChange[])[]
+                : (await groups().CountMessagesAsync(partition, before, cancellationToken)).TryGet(out long messages, out refused)
+                    ? (PlannedChange[])[new PlannedChange($"messages of {topic.Name}/{partition.Partition} before offset {before}", messages.ToString(CultureInfo.InvariantCulture), null)]
+                    : refused;
+        }
+
+        async ValueTask<Error> DeleteAsync()
+        {
+            Result<Offset> deleted = await partitions.DeleteMessagesAsync(partition, before, cancellationToken);
+            answer.LogStartOffset = deleted.IsOk ? deleted.Value.Value : 0;
+            return deleted.Error;
+        }
+    }
+}

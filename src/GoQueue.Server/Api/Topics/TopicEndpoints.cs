@@ -1,0 +1,165 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using GoQueue.Broker.Requests;
+using GoQueue.Core;
+using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Topics;
+using GoQueue.Server.Api.Plans;
+using GoQueue.Server.Protocols.Rest;
+using GoQueue.Server.Runtime;
+using GoQueue.Server.Security;
+using GoQueue.Server.Security.Tenants;
+using V1 = GoQueue.Contracts.V1;
+
+namespace GoQueue.Server.Api.Topics;
+
+/// <summary>Topics: create, list, get, alter, delete. Each translates and calls one operation of the broker.</summary>
+internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, TopicChanges changes, TopicDeletion deletion)
+{
+    public async Task CreateAsync(HttpContext context)
+    {
+        if (await rest.ReadAsync(context, RestJson.Strict.CreateTopicBody) is not { } body)
+        {
+            return;
+        }
+
+        if (!TopicSettingsJson.ToPatch(body, body.Settings).TryGet(out TopicSettingsPatch? settings, out Error error))
+        {
+            await Problem.WriteAsync(context, error);
+            return;
+        }
+
+        Result<TopicImage> created = await rest.Topics.CreateAsync(new CreateTopic(body.Name, body.Partitions, settings) { Creator = context.Caller().Creator }, context.RequestAborted);
+        if (created.IsOk)
+        {
+            context.Response.Headers.Location = $"/v1/topics/{context.Shown(created.Value.Name)}";
+        }
+
+        await AnswerAsync(context, created, StatusCodes.Status201Created);
+    }
+
+    public Task ListAsync(HttpContext context)
+    {
+        // Whatever else stands in the query was always ignored here.
+        QueryReader query = new(context.Request.Query, [.. NamePage.Parameters, .. context.Request.Query.Keys]);
+        NamePage page = NamePage.Read(query, usualSize: null);
+        if (query.Error is { } mistake)
+        {
+            return Problem.WriteAsync(context, mistake);
+        }
+
+        NamePageContent<TopicImage> content = page.Of(context, rest.Topics.List().Where(topic => rest.Access.Shows(context, ResourceKind.Topic, topic.Name)), static topic => topic.Name);
+        TopicListAnswer answer = new() { Topics = [.. content.Page.Select(topic => Shown(context, topic))], NextPageToken = content.Next, Total = page.Size is null ? null : content.Total };
+        return SendAsync(context, StatusCodes.Status200OK, answer, RestJson.Strict.TopicListAnswer);
+    }
+
+    public Task GetAsync(HttpContext context) => AnswerAsync(context, rest.TopicOf(context), StatusCodes.Status200OK);
+
+    public async Task AlterAsync(HttpContext context)
+    {
+        if (await rest.ReadAsync(context, RestJson.Strict.AlterTopicBody) is not { } body)
+        {
+            return;
+        }
+
+        if (!Precondition.Read(context.Request, body.ExpectedVersion).TryGet(out Precondition? expected, out Error error)
+            || !TopicSettingsJson.ToPatch(body, body.Settings).TryGet(out TopicSettingsPatch? settings, out error)
+            || !UnsetSettings.Below(settings, body.Unset ?? [], rest.Topics.Defaults).TryGet(out settings, out error))
+        {
+            await Problem.WriteAsync(context, error);
+            return;
+        }
+
+        await ChangeAsync(context, expected, (name, choice, version) => changes.AlterAsync(choice, name, settings, version, context.RequestAborted));
+    }
+
+    public async Task AddPartitionsAsync(HttpContext context)
+    {
+        if (await rest.ReadAsync(context, RestJson.Strict.AddPartitionsBody) is not { } body)
+        {
+            return;
+        }
+
+        if (!Precondition.Read(context.Request, body.ExpectedVersion).TryGet(out Precondition? expected, out Error error))
+        {
+            await Problem.WriteAsync(context, error);
+            return;
+        }
+
+        await ChangeAsync(context, expected, (name, choice, version) => changes.AddPartitionsAsync(choice, name, body.Total, version, context.RequestAborted));
+    }
+
+    public async Task DeleteAsync(HttpContext context)
+    {
+        QueryReader query = new(context.Request.Query, ["now", "dryRun", "expectedVersion", .. context.Request.Query.Keys]); // whatever else stands in the query was always ignored here
+        V1.DeleteTopicRequest request = new() { Name = (string)context.Request.RouteValues["topic"]!, Now = query.Flag("now"), DryRun = query.Flag("dryRun") };
+        long? version = query.Has("expectedVersion") ? query.Whole("expectedVersion", 0) : null;
+        Error? mistake = query.Error ?? PlannedCall.FindMisspelled(context)
+            ?? (query.Has("plan") ? new Error(ErrorCode.InvalidArgument,
+                "to delete a topic as shown by a dry run, send the expectedVersion from the dry run's response") : null);
+        Result<V1.DeleteTopicResponse> deleted = mistake is { } wrong ? wrong
+            : !Precondition.Read(context.Request, version).TryGet(out Precondition? expected, out Error noTag) ? noTag
+            : await expected.ChangeAsync(one =>
+            {
+                if (one is { } asked)
+                {
+                    request.ExpectedVersion = asked;
+                }
+
+                return deletion.DeleteAsync(request, context.RequestAborted);
+            });
+        if (!deleted.IsOk || deleted.Value.Plan is not null)
+        {
+            await JsonReply.AnswerAsync(context, deleted, static answer => answer.Plan);
+            return;
+        }
+
+        context.Response.StatusCode = StatusCodes.Status204NoContent;
+    }
+
+    public Task ListDeletedAsync(HttpContext context) =>
+        JsonReply.AnswerAsync<V1.ListDeletedTopicsResponse>(context, DeletedTopicMapping.ToWire(broker.DeletedTopics.ListDeleted()), static answer => answer);
+
+    public async Task RestoreAsync(HttpContext context)
+    {
+        if (await rest.ReadMessageAsync<V1.RestoreTopicRequest>(context) is not { } request)
+        {
+            return;
+        }
+
+        request.Topic = (string)context.Request.RouteValues["topic"]!;
+        if (DeletedTopicMapping.RefuseNewName(rest.Access, context, request) is { } refusal)
+        {
+            await Problem.WriteAsync(context, refusal);
+            return;
+        }
+
+        await (DeletedTopicMapping.FromWire(request).TryGet(out RestoreTopic? restore, out Error wrong)
+            ? AnswerAsync(context, await broker.DeletedTopics.RestoreAsync(restore, context.RequestAborted), StatusCodes.Status200OK)
+            : Problem.WriteAsync(context, wrong));
+    }
+
+    private async Task ChangeAsync(HttpContext context, Precondition expected, Func<string, PlanChoice, long?, ValueTask<Result<Planned<TopicImage>>>> change)
+    {
+        PlanChoice choice = new();
+        Result<Planned<TopicImage>> ran = PlannedCall.Read(context, choice) is { } mistake ? mistake
+            : await expected.ChangeAsync(version => change((string)context.Request.RouteValues["topic"]!, choice, version));
+        await (ran is { IsOk: true, Value.Plan: { } plan } ? JsonReply.AnswerAsync<V1.Plan>(context, plan, static shown => shown) : AnswerAsync(context, ran.IsOk ? ran.Value.Answer! : ran.Error, StatusCodes.Status200OK));
+    }
+
+    private Task AnswerAsync(HttpContext context, Result<TopicImage> result, int status)
+    {
+        if (!result.TryGet(out TopicImage? topic, out Error error))
+        {
+            return Problem.WriteAsync(context, error);
+        }
+
+        context.Response.Headers.ETag = $"\"{topic.Version}\"";
+        return SendAsync(context, status, Shown(context, topic) with { Defaults = TopicSettingsJson.ToBody(rest.Topics.Defaults) }, RestJson.Strict.TopicAnswer);
+    }
+
+    private static TopicAnswer Shown(HttpContext context, TopicImage topic) => TopicAnswer.Of(topic) with { Name = context.Shown(topic.Name) };
+
+    private static Task SendAsync<T>(HttpContext context, int status, T answer, JsonTypeInfo<T> type) =>
+        JsonReply.SendAsync(context, status, (answer, type), static (json, in given) => JsonSerializer.Serialize(json, given.answer, given.type));
+}

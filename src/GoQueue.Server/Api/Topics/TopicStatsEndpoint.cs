@@ -1,0 +1,43 @@
+using System.Text.Json;
+using GoQueue.Core;
+using GoQueue.Server.Protocols.Rest;
+using GoQueue.Server.Security.Tenants;
+
+namespace GoQueue.Server.Api.Topics;
+
+/// <summary><c>GET /v1/topic/stats</c>: topics in a line each, with how many messages they hold and what is wrong with them.</summary>
+internal sealed class TopicStatsEndpoint(TopicSurvey survey)
+{
+    private static readonly string[] Known = ["topic", "sort", .. NamePage.Parameters];
+
+    public async Task HandleAsync(HttpContext context)
+    {
+        QueryReader query = new(context.Request.Query, Known);
+        NamePage page = NamePage.Read(query, TopicSurvey.UsualPage);
+        string? only = query.Text("topic");
+        TopicOrder? order = query.Text("sort") switch
+        {
+            null or "name" => TopicOrder.Name,
+            "size" => TopicOrder.Size,
+            "partitions" => TopicOrder.Partitions,
+            "created" => TopicOrder.Created,
+            "busy" => TopicOrder.Busy,
+            "idle" => TopicOrder.Idle,
+            _ => null,
+        };
+        if (order is null)
+        {
+            query.Refuse("sort", "name, size, partitions, created, busy or idle");
+        }
+
+        if (query.Error is { } mistake || !(await survey.ListAsync(context, page, order!.Value, only)).TryGet(out TopicStatsAnswer? found, out mistake))
+        {
+            await Problem.WriteAsync(context, mistake);
+            return;
+        }
+
+        context.Response.Headers.CacheControl = "no-store";
+        TopicStatsAnswer answer = found with { Topics = [.. found.Topics.Select(topic => topic with { Name = context.Shown(topic.Name) })] };
+        await JsonReply.SendAsync(context, StatusCodes.Status200OK, answer, static (json, in given) => JsonSerializer.Serialize(json, given, RestJson.Strict.TopicStatsAnswer));
+    }
+}

@@ -1,0 +1,139 @@
+using System.Diagnostics;
+using System.Globalization;
+using GoQueue.Broker.Requests.Tracing;
+using GoQueue.Broker.Tracing;
+
+namespace GoQueue.Server.Api.Traces;
+
+/// <summary>
+/// Makes spans of recorded steps: <c>store</c> from receiving to replication, <c>deliver</c> from a lease to what became of it. They belong to the trace of the message's producer and link to its span and
+/// to the delivery before (docs/rules.md W4, W7). One thread.
+/// </summary>
+internal sealed class MessageSpans : IDisposable
+{
+    public const string SourceName = "GoQueue.Broker.Messages";
+
+    /// <summary>Messages whose next span is awaited. Beyond that the oldest are forgotten: their next span has no link, or no beginning.</summary>
+    private const int MaxKnown = 100_000;
+
+    private readonly ActivitySource source = new(SourceName);
+    private readonly Dictionary<(string Log, long Offset), Known> messages = [];
+    private readonly Queue<(string, long)> order = new();
+
+    /// <summary>True when a span ended with the step.</summary>
+    public bool Add(TraceLine step, long offset)
+    {
+        Known known = Find(step, offset);
+        switch (step.Step)
+        {
+            case TraceStep.Replicated:
+                known.Last = Emit(step, offset, known, "store", step.Received ?? step.Time);
+                return true;
+            case TraceStep.Leased:
+                known.Leases[step.Group ?? string.Empty] = step;
+                return false;
+            case TraceStep.Extended:
+                return false;
+            default:
+                known.Leases.Remove(step.Group ?? string.Empty, out TraceLine? lease);
+                known.Last = Emit(step, offset, known, NameOf(step.Step), lease?.Time ?? step.Time, lease);
+                return true;
+        }
+    }
+
+    public void Dispose() => source.Dispose();
+
+    private static string NameOf(TraceStep step) => step switch
+    {
+        TraceStep.Acked or TraceStep.Nacked or TraceStep.Rejected or TraceStep.TimedOut => "deliver",
+        TraceStep.DeadLettered or TraceStep.Discarded => "give up",
+        _ => "schedule",
+    };
+
+    private ActivityContext Emit(TraceLine step, long offset, Known known, string operation, long started, TraceLine? lease = null)
+    {
+        List<ActivityLink> links = [];
+        if (known.Producer is { } producer)
+        {
+            links.Add(new ActivityLink(producer));
+        }
+
+        if (known.Last is { } before)
+        {
+            links.Add(new ActivityLink(before));
+        }
+
+        KeyValuePair<string, object?>[] tags =
+        [
+            new("messaging.system", "goqueue"),
+            new("messaging.operation.name", operation),
+            new("messaging.destination.name", step.Topic),
+            new("messaging.destination.partition.id", step.Partition.ToString(CultureInfo.InvariantCulture)),
+            new("messaging.goqueue.message.offset", offset),
+            new("messaging.goqueue.step", step.Step.ToString()),
+            new("messaging.consumer.group.name", step.Group),
+            new("messaging.client.id", lease?.Consumer),
+            new("messaging.goqueue.attempt", step.Attempt > 0 ? step.Attempt : null),
+        ];
+        using Activity? span = source.StartActivity(
+            $"{operation} {step.Topic}", ActivityKind.Internal, known.Parent, tags.Where(static tag => tag.Value is not null), links, DateTimeOffset.FromUnixTimeMilliseconds(started));
+        if (span is null)
+        {
+            return known.Parent;
+        }
+
+        if (step.Step is TraceStep.Nacked or TraceStep.Rejected or TraceStep.TimedOut or TraceStep.DeadLettered or TraceStep.Discarded)
+        {
+            span.SetStatus(ActivityStatusCode.Error, step.Reason ?? step.Step.ToString());
+        }
+
+        span.SetEndTime(DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(started, step.Time)).UtcDateTime);
+        return span.Context;
+    }
+
+    private Known Find(TraceLine step, long offset)
+    {
+        if (!messages.TryGetValue((step.Log, offset), out Known? known))
+        {
+            known = new Known(ActivityTraceId.CreateFromString(step.Log + offset.ToString("x16", CultureInfo.InvariantCulture)));
+            messages.Add((step.Log, offset), known);
+            order.Enqueue((step.Log, offset));
+            if (order.Count > MaxKnown)
+            {
+                messages.Remove(order.Dequeue());
+            }
+        }
+
+        if (known.Producer is null && step.Messages.FirstOrDefault(message => message.Offset == offset) is { } message)
+        {
+            if (ActivityContext.TryParse(message.TraceParent, traceState: null, isRemote: true, out ActivityContext producer))
+            {
+                (known.Producer, known.Parent) = (producer, producer);
+            }
+
+            if (known.Last is null && message.From is { } from && FindBefore(from) is { } before)
+            {
+                (known.Parent, known.Last) = (before.Parent, before.Last);
+            }
+        }
+
+        return known;
+    }
+
+    /// <param name="place">As a trace id.</param>
+    private Known? FindBefore(string place) =>
+        place.Length == 32 && long.TryParse(place[16..], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out long offset) ? messages.GetValueOrDefault((place[..16], offset)) : null;
+
+    /// <summary>A message between two spans.</summary>
+    /// <param name="own">Its trace while no producer has given it one.</param>
+    private sealed class Known(ActivityTraceId own)
+    {
+        public ActivityContext Parent { get; set; } = new(own, default, ActivityTraceFlags.Recorded, isRemote: true);
+
+        public ActivityContext? Producer { get; set; }
+
+        public ActivityContext? Last { get; set; }
+
+        public Dictionary<string, TraceLine> Leases { get; } = [];
+    }
+}

@@ -1,0 +1,106 @@
+using System.Diagnostics.Metrics;
+
+namespace GoQueue.Server.Configuration.Credentials;
+
+/// <summary>Looks at the files of every certificate while the node runs, and tells metrics and health how long they last.</summary>
+internal sealed class CertificateWatch(ServerOptions options, IMeterFactory meters, TimeProvider time, ILoggerFactory logging) : IHostedService, IAsyncDisposable
+{
+    /// <summary>They are renewed days ahead; watching for changes is no use, since many file systems tell nothing.</summary>
+    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(10);
+
+    /// <summary>Long enough for somebody who is on holiday.</summary>
+    private static readonly TimeSpan Soon = TimeSpan.FromDays(14);
+
+    private readonly IReadOnlyList<CertificateSource> sources = options.Tls.Sources;
+    private readonly ILogger log = logging.CreateLogger("GoQueue.Tls");
+    private ITimer? looking;
+
+    /// <summary>Why a new certificate must not take the place of another: nobody would accept it now.</summary>
+    public static string? FlawNow(TlsCredentials credentials) =>
+        credentials.Expires <= DateTimeOffset.UtcNow ? $"the certificate expired at {credentials.Expires:u}"
+        : credentials.Begins > DateTimeOffset.UtcNow ? $"the certificate is not valid before {credentials.Begins:u}"
+        : null;
+
+    public Task StartAsync(CancellationToken cancellationToken)
+    {
+        if (sources.Count == 0)
+        {
+            return Task.CompletedTask;
+        }
+
+        foreach (CertificateSource source in sources)
+        {
+            if (source.FindOpenKey() is { } open)
+            {
+                Log.KeyIsOpen(log, source.Section, open);
+            }
+        }
+
+        foreach (CertificateSource source in sources.Where(static source => FlawNow(source.Current) is not null))
+        {
+            bool isOver = source.Current.Expires <= time.GetUtcNow();
+            Log.CertificateNotValid(log, source.Section, isOver ? "expired at" : "is not valid before", isOver ? source.Current.Expires : source.Current.Begins);
+        }
+
+        Meter meter = meters.Create("GoQueue.Tls");
+        meter.CreateObservableGauge(
+            "goqueue.tls.certificate.expiration.timestamp", () => sources.Select(static source => Of(source, source.Current.Expires.ToUnixTimeSeconds())), "s",
+            "Expiry time of the certificate in use, in seconds since 1970, by configuration section.");
+        meter.CreateObservableGauge(
+            "goqueue.tls.certificate.refused", () => sources.Select(static source => Of(source, source.Problem is null ? 0 : 1)), null,
+            "1 if the certificate files cannot be reloaded and the node keeps its current certificate.");
+        looking = time.CreateTimer(_ => Look(), null, LookEvery, LookEvery);
+        return Task.CompletedTask;
+    }
+
+    public async Task StopAsync(CancellationToken cancellationToken) => await DisposeAsync();
+
+    public async ValueTask DisposeAsync()
+    {
+        if (Interlocked.Exchange(ref looking, null) is { } timer)
+        {
+            await timer.DisposeAsync();
+        }
+    }
+
+    /// <summary>What somebody should see to.</summary>
+    public IEnumerable<string> Warnings()
+    {
+        foreach (CertificateSource source in sources)
+        {
+            DateTimeOffset expires = source.Current.Expires;
+            if (source.FindOpenKey() is { } open)
+            {
+                yield return $"the {source.Section} private key is readable by all local users; run chmod o-r {open}";
+            }
+
+            if (source.Problem is { } problem)
+            {
+                yield return $"the new {source.Section} files cannot be used, and the certificate in use expires at {expires:u}: {problem}";
+            }
+            else if (expires <= time.GetUtcNow())
+            {
+                yield return $"the {source.Section} certificate expired at {expires:u}; replace its files";
+            }
+            else if (expires - time.GetUtcNow() < Soon)
+            {
+                yield return $"the {source.Section} certificate expires in {DaysLeft(source)} days, at {expires:u}; replace its files";
+            }
+        }
+    }
+
+    /// <summary>Whole days that each certificate still lasts, by section; negative once it is over. Null without TLS.</summary>
+    public IReadOnlyDictionary<string, int>? Days() => sources.Count == 0 ? null : sources.ToDictionary(static source => source.Section, DaysLeft, StringComparer.Ordinal);
+
+    private int DaysLeft(CertificateSource source) => (int)Math.Floor((source.Current.Expires - time.GetUtcNow()).TotalDays);
+
+    private void Look()
+    {
+        foreach (CertificateSource source in sources)
+        {
+            source.Look(log);
+        }
+    }
+
+    private static Measurement<long> Of(CertificateSource source, long value) => new(value, new KeyValuePair<string, object?>("section", source.Section));
+}

@@ -1,0 +1,58 @@
+using System.Net.Security;
+using System.Security.Authentication;
+using GoQueue.Certificates;
+using GoQueue.Server.Protocols.Connections;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
+
+namespace GoQueue.Server.Configuration.Credentials;
+
+/// <summary>
+/// TLS for clients. Every connection takes the newest certificate. With authorities for clients, a certificate that a request brings
+/// (<see cref="ConnectionInfo.ClientCertificate"/>) was made by one of them and is valid; <see cref="ClientDoor"/> keeps out anything else.
+/// </summary>
+/// <param name="source">The certificate of this side, and the authorities for clients.</param>
+/// <param name="isCertificateRequired">Clients without a certificate are refused, too.</param>
+internal sealed class ListenerTls(CertificateSource source, bool isCertificateRequired)
+{
+    public CertificateSource Source => source;
+
+    /// <exception cref="CertificateException">A file is not what it should be, or key and certificate do not belong together.</exception>
+    public static ListenerTls Load(CertificateNames names, bool isCertificateRequired) => new(new CertificateSource(names, CertificateWatch.FlawNow), isCertificateRequired);
+
+    /// <param name="protocols">What the listener speaks, the best first.</param>
+    /// <param name="patience">For the handshake.</param>
+    /// <param name="log">Told of clients that are refused.</param>
+    public TlsHandshakeCallbackOptions ToOptions(List<SslApplicationProtocol> protocols, TimeSpan patience, ILogger log) => new()
+    {
+        HandshakeTimeout = patience,
+        OnConnection = context => ValueTask.FromResult(OptionsFor(context.Connection, protocols, log)),
+    };
+
+    private SslServerAuthenticationOptions OptionsFor(ConnectionContext connection, List<SslApplicationProtocol> protocols, ILogger log)
+    {
+        TlsCredentials credentials = source.Current;
+        bool asks = credentials.Authorities is not null;
+        return new SslServerAuthenticationOptions
+        {
+            ServerCertificateContext = credentials.Own,
+            ApplicationProtocols = protocols,
+            EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
+            AllowRenegotiation = false,
+            ClientCertificateRequired = asks,
+            RemoteCertificateValidationCallback = asks ? (_, shown, chain, _) => Note(connection, shown is null && !isCertificateRequired ? null : credentials.FlawOf(shown, chain, CertificateUse.Client), log) : null,
+        };
+    }
+
+    /// <summary>A handshake that fails tells the client nothing, so this one succeeds, and its requests are refused with the reason.</summary>
+    private static bool Note(ConnectionContext connection, string? flaw, ILogger log)
+    {
+        connection.Features.Set(new ClientCertificateCheck(flaw));
+        if (flaw is not null)
+        {
+            Log.ClientRefused(log, connection.RemoteEndPoint?.ToString() ?? "a client", connection.Features.Get<ListenerMark>()?.Kind.ToString() ?? "TLS", flaw);
+        }
+
+        return connection.Features.Get<ClientCertificateCheck>() is not null;
+    }
+}

@@ -1,0 +1,228 @@
+using System.Diagnostics.Metrics;
+using System.Net;
+using System.Security.Cryptography;
+using GoQueue.Consensus;
+using GoQueue.Consensus.DotNext;
+using GoQueue.Consensus.Formation;
+using GoQueue.Core;
+using GoQueue.Core.Peers;
+using GoQueue.Core.Scheduling;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Commands;
+using GoQueue.Metadata.Quorum;
+using GoQueue.Server.Configuration;
+using GoQueue.Server.Hosting.DataDirectory;
+using GoQueue.Server.Peers;
+using GoQueue.Server.Peers.Authentication;
+using GoQueue.Server.Peers.Formation;
+using GoQueue.Server.Runtime;
+using GoQueue.Storage.Directories;
+using Endpoint = GoQueue.Metadata.Brokers.Endpoint;
+
+namespace GoQueue.Server.Hosting;
+
+/// <summary>A node's place among others: its links, its metadata log, and where it is reached.</summary>
+internal sealed record OpenedCluster(PeerTransport Transport, RaftMetadataLog Metadata, Endpoint Self);
+
+/// <summary>
+/// Opens what a node has in common with others, in this order: the peer port, formation (which waits for the others at the very first start),
+/// the metadata log, and joining when the cluster formed without this disk. A node alone passes through without waiting.
+/// </summary>
+internal sealed class ClusterComposition(DataDirectoryClaim claim, ServerOptions options, IServiceProvider services, ITurnScheduler loop, ITurnScheduler background)
+{
+    private const string MetadataDirectory = "metadata";
+    private static readonly TimeSpan RetryEvery = TimeSpan.FromMilliseconds(100);
+
+    private readonly TimeProvider time = services.GetRequiredService<TimeProvider>();
+    private readonly ILoggerFactory logging = services.GetRequiredService<ILoggerFactory>();
+    private readonly RaftOptions raft = new();
+
+    /// <param name="closing">Gets what is opened here; the caller closes it in the reverse order, also when this fails.</param>
+    public async Task<OpenedCluster> OpenAsync(Stack<Func<ValueTask>> closing, CancellationToken cancellationToken)
+    {
+        FormationRecord? record = new FormationFile(claim.Directory).Load();
+        CheckEngine(record);
+        bool wasFormed = record?.IsDecided == true;
+        string? formedAlone = record is null ? await Task.Run(FindClusterId, cancellationToken) : null;
+        PeerMetrics metrics = new(services.GetRequiredService<IMeterFactory>());
+        PeerPortGuard guard = services.GetRequiredService<PeerPortGuard>();
+        PeerGate gate = guard.Open(claim.Directory, record, isNew: !wasFormed && formedAlone is null);
+        StartLoop(guard.ReloadAsync, closing);
+        string? clusterId = record?.IsDecided == true ? record.Genesis.ClusterId : formedAlone ?? options.Cluster.ClusterId;
+        PeerTransport transport = new(TransportOptions(clusterId, gate), time, logging) { Metrics = metrics };
+        closing.Push(transport.DisposeAsync);
+        await transport.StartAsync(cancellationToken);
+
+        FormationEnvironment environment = FormationEnvironment(transport);
+        ClusterFormation formation = new(FormationOptions(transport.Endpoint.Port, formedAlone), environment, claim.Directory);
+        record = await formation.RunAsync(cancellationToken);
+        CheckEngine(record); // the others may have been told something else
+        transport.SetCluster(record.Genesis.ClusterId);
+        transport.SetPeers([.. formation.Known, .. Addresses(record.Genesis)]);
+        MovedNodes? moved = environment.Finder is { } finder ? new MovedNodes(finder, transport, time) : null;
+        StartLoop(moved is null ? null : moved.RunAsync, closing);
+
+        // Reading the metadata blocks on the disk, and the listeners answer meanwhile.
+        RaftMetadataLog metadata = await Task.Run(() => OpenMetadata(record.Genesis, transport), cancellationToken);
+        closing.Push(metadata.DisposeAsync);
+        StartLoop(stopping => guard.WatchAsync(claim.Directory, transport, metadata, stopping), closing);
+        ClusterJoining.Serve(transport, metadata, logging.CreateLogger("GoQueue.Formation"));
+
+        Endpoint self = await SelfAsync(record.Genesis, formation, transport, moved, cancellationToken);
+        if (record.Stage == FormationStage.Joining)
+        {
+            QuorumMember member = new(options.NodeId, claim.Identity.Incarnation, self.Host, self.Port);
+            Func<IReadOnlyList<NodeId>> contacts = () => [.. Addresses(record.Genesis).Concat(formation.Known).Select(peer => peer.Node).Distinct()];
+            await ClusterJoining.JoinAsync(transport, member, contacts, time, logging.CreateLogger("GoQueue.Formation"), cancellationToken);
+            formation.MarkJoined();
+        }
+
+        StartLoop(new PeerDirectory(transport, options.Cluster.Peers, record.Genesis, metadata, metadata, () => transport.Callers, time).RunAsync, closing);
+        bool isNew = !wasFormed && formedAlone is null && record.Stage == FormationStage.Formed;
+        await NameClusterAsync(metadata, new FormClusterCommand(record.Genesis.ClusterId) { Level = isNew ? FormatLevel.Newest : FormatLevel.First }, cancellationToken);
+        return new OpenedCluster(transport, metadata, self);
+    }
+
+    private PeerTransportOptions TransportOptions(string? clusterId, PeerGate gate) => new()
+    {
+        Self = options.NodeId,
+        Incarnation = claim.Identity.Incarnation,
+        Listen = new IPEndPoint(options.Listeners.Bind, options.Listeners.PeerPort),
+        ClusterId = clusterId,
+        AdvertisedHost = NodeAddresses.Greeting(options)?.Host ?? string.Empty,
+        AdvertisedPort = NodeAddresses.Greeting(options)?.Port ?? 0,
+        Tls = options.Tls.Peer,
+        Gate = gate,
+    };
+
+    /// <param name="formedAlone">The id of the cluster of one that this directory was before there was formation; it stays one, and others join it.</param>
+    private FormationOptions FormationOptions(int boundPort, string? formedAlone)
+    {
+        Endpoint? self = NodeAddresses.Peer(options, boundPort);
+        bool isAlone = options.Cluster.IsAlone || formedAlone is not null;
+        return new FormationOptions
+        {
+            Self = options.NodeId,
+            Incarnation = claim.Identity.Incarnation,
+            ClusterId = formedAlone ?? options.Cluster.ClusterId,
+            Engine = formedAlone is null ? options.Cluster.Engine ?? (isAlone ? MetadataEngine.Builtin : MetadataEngine.DotNext) : MetadataEngine.Builtin, // ADR 0027
+            Members = isAlone ? [new PeerAddress(options.NodeId, self?.Host ?? "localhost", self?.Port ?? boundPort)] : options.Cluster.Peers,
+            ExpectedNodes = options.Cluster.ExpectedNodes,
+            Host = self?.Host ?? string.Empty,
+            Port = self?.Port ?? 0,
+        };
+    }
+
+    private FormationEnvironment FormationEnvironment(PeerTransport transport) => new()
+    {
+        Transport = transport,
+        Finder = options.Cluster.SeedDns is { } name ? new DnsPeerFinder(name, services.GetRequiredService<IHostResolver>(), transport, logging.CreateLogger("GoQueue.Formation")) : null,
+        Time = time,
+        NewId = Guid.NewGuid,
+        Logger = logging.CreateLogger("GoQueue.Formation"),
+    };
+
+    private RaftEnvironment RaftEnvironment(IPeerTransport transport) => new()
+    {
+        Node = options.NodeId,
+        Incarnation = claim.Identity.Incarnation,
+        Loop = loop,
+        Background = background,
+        Time = time,
+        Peers = transport,
+        Seed = RandomNumberGenerator.GetInt32(int.MaxValue),
+        Logger = logging.CreateLogger("GoQueue.Metadata"),
+        Meters = services.GetRequiredService<IMeterFactory>(),
+    };
+
+    private string? FindClusterId()
+    {
+        if (!claim.Directory.Exists(MetadataDirectory))
+        {
+            return null;
+        }
+
+        return RaftMetadataLog.FindClusterId(claim.Directory.Subdirectory(MetadataDirectory));
+    }
+
+    private RaftMetadataLog OpenMetadata(Genesis genesis, IPeerTransport transport)
+    {
+        ILogDirectory directory = claim.Directory.Subdirectory(MetadataDirectory);
+        claim.Directory.Sync();
+        return genesis.Engine == MetadataEngine.DotNext
+            ? DotNextQuorum.Open(directory, genesis, raft, RaftEnvironment(transport))
+            : RaftMetadataLog.Open(directory, genesis, raft, RaftEnvironment(transport));
+    }
+
+    /// <summary>The engine is the cluster's, not the node's: two of them cannot elect a leader together.</summary>
+    private void CheckEngine(FormationRecord? record)
+    {
+        if (record is not { IsDecided: true, Genesis.Engine: var stored } || options.Cluster.Engine is not { } wanted || stored == wanted)
+        {
+            return;
+        }
+
+        string has = OptionCatalog.NameOf(stored);
+        string told = OptionCatalog.NameOf(wanted);
+        throw new StartRefusedException(
+            ExitCodes.DataDirectoryRefused,
+            $"the metadata quorum of cluster {record.Genesis.ClusterId} uses the engine {has}, but this node is configured with " +
+            $"metadata.engine={told}. Start the node with metadata.engine={has}. " +
+            $"To change the engine, stop all nodes and run 'goqueue cluster convert-metadata --to {told} DIR' " +
+            "on each node's data directory. Nothing was changed.");
+    }
+
+    /// <summary>How others know to reach this node: as it says, or as it was found, or as it stands in the genesis.</summary>
+    private async Task<Endpoint> SelfAsync(Genesis genesis, ClusterFormation formation, PeerTransport transport, MovedNodes? moved, CancellationToken cancellationToken)
+    {
+        if (NodeAddresses.Peer(options, transport.Endpoint.Port) is { } said)
+        {
+            return said;
+        }
+
+        PeerAddress? found = formation.Known.FirstOrDefault(peer => peer.Node == options.NodeId)
+            ?? (moved is null ? null : await moved.FindSelfAsync(cancellationToken))
+            ?? Addresses(genesis).FirstOrDefault(peer => peer.Node == options.NodeId);
+        return found is null ? new Endpoint(Dns.GetHostName(), transport.Endpoint.Port) : new Endpoint(found.Host, found.Port);
+    }
+
+    private static IEnumerable<PeerAddress> Addresses(Genesis genesis) =>
+        genesis.Voters.Concat(genesis.Learners).Select(member => new PeerAddress(member.Node, member.Host, member.Port));
+
+    /// <summary>Runs it until <paramref name="closing"/> is worked off.</summary>
+    public static void StartLoop(Func<CancellationToken, Task>? loop, Stack<Func<ValueTask>> closing)
+    {
+        if (loop is null)
+        {
+            return;
+        }
+
+        CancellationTokenSource stopping = new();
+        Task running = Task.Run(() => loop(stopping.Token), CancellationToken.None);
+        closing.Push(async () =>
+        {
+            await stopping.CancelAsync();
+            await running;
+            stopping.Dispose();
+        });
+    }
+
+    /// <summary>The metadata carries the cluster's id from its first entry on. Every node sees to it; the first one does it. Nodes that form a cluster are of one release.</summary>
+    private async Task NameClusterAsync(RaftMetadataLog metadata, FormClusterCommand form, CancellationToken cancellationToken)
+    {
+        while (metadata.Image.ClusterId is null)
+        {
+            Result<MetadataOutcome> named = await metadata.ProposeAsync(form, cancellationToken);
+            Error refusal = (named.IsOk ? named.Value.Error : named.Error) ?? default;
+            if (refusal.Code != ErrorCode.None && !ErrorCodes.IsRetriable(refusal.Code))
+            {
+                throw new StartRefusedException(ExitCodes.Failed, $"the cluster could not be formed: {refusal.Detail}");
+            }
+
+            if (refusal.Code != ErrorCode.None)
+            {
+                await Task.Delay(RetryEvery, time, cancellationToken);
+            }
+        }
+    }
+}

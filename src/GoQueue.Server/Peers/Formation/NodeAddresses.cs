@@ -1,0 +1,55 @@
+using System.Net;
+using GoQueue.Core.Peers;
+using GoQueue.Metadata.Brokers;
+using GoQueue.Server.Configuration;
+using GoQueue.Server.Runtime;
+using Endpoint = GoQueue.Metadata.Brokers.Endpoint;
+
+namespace GoQueue.Server.Peers.Formation;
+
+/// <summary>Under which addresses others reach this node: what it was told to say, else the static list, else what it listens on.</summary>
+internal static class NodeAddresses
+{
+    /// <summary>
+    /// What the node says in its greetings, port 0 for the one that is listened on; null leaves it to where they come from. That is also so for a node that is found by a name:
+    /// the name is better than any address.
+    /// </summary>
+    public static Endpoint? Greeting(ServerOptions options) =>
+        Listed(options) ?? options.Cluster.AdvertisedPeer ?? (options.Cluster.SeedDns is not null || IsEveryAddress(options.Listeners.Bind) ? null : new Endpoint(options.Listeners.Bind.ToString(), 0));
+
+    /// <summary>For other nodes; null for a node that is found by a name and leaves it to that.</summary>
+    public static Endpoint? Peer(ServerOptions options, int boundPort)
+    {
+        return options.Cluster switch
+        {
+            _ when Listed(options) is { } listed => listed,
+            { AdvertisedPeer: { } told } => told with { Port = told.Port == 0 ? boundPort : told.Port },
+            { SeedDns: not null } => null,
+            _ => new Endpoint(HostOf(options), boundPort),
+        };
+    }
+
+    /// <summary>What is registered in the cluster's metadata.</summary>
+    /// <param name="peer">As other nodes really reach this one.</param>
+    public static BrokerEndpoints Registered(ServerOptions options, ServerAddresses bound, Endpoint peer)
+    {
+        string host = IsEveryAddress(options.Listeners.Bind) ? peer.Host : HostOf(options);
+        return new BrokerEndpoints(
+            peer,
+            Told(options.Cluster.AdvertisedHttp, host, bound.Http.Port),
+            Told(options.Cluster.AdvertisedGrpc, host, bound.Grpc.Port))
+        {
+            Kafka = bound.Kafka is { } kafka ? Told(options.Cluster.AdvertisedKafka, host, kafka.Port) : null,
+        };
+    }
+
+    private static Endpoint Told(Endpoint? told, string host, int port) =>
+        told is null ? new Endpoint(host, port) : told with { Port = told.Port == 0 ? port : told.Port };
+
+    private static Endpoint? Listed(ServerOptions options) =>
+        options.Cluster.Peers.FirstOrDefault(peer => peer.Node == options.NodeId) is { } listed ? new Endpoint(listed.Host, listed.Port) : null;
+
+    private static string HostOf(ServerOptions options) => IsEveryAddress(options.Listeners.Bind) ? Dns.GetHostName() : options.Listeners.Bind.ToString();
+
+    private static bool IsEveryAddress(IPAddress bind) => IPAddress.Any.Equals(bind) || IPAddress.IPv6Any.Equals(bind);
+}

@@ -1,0 +1,54 @@
+using GoQueue.Core;
+using GoQueue.Server.Configuration;
+using GoQueue.Server.Configuration.Credentials;
+using GoQueue.Server.Protocols.Grpc;
+using GoQueue.Server.Protocols.Rest;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace GoQueue.Server.Protocols.Connections;
+
+/// <summary>
+/// Refuses every request of a connection that is not as the listener asks, without TLS or without an accepted certificate, in words and in its protocol: a handshake that fails tells a client nothing.
+/// </summary>
+internal static class ClientDoor
+{
+    /// <summary>Told without a certificate: what watches a node, as kubelet does, often has none.</summary>
+    private static readonly PathString[] Health = ["/health", "/ready", "/grpc.health.v1.Health"];
+
+    public static Task PassAsync(HttpContext context, RequestDelegate next)
+    {
+        if (context.Features.Get<ListenerMark>() is not { IsEncrypted: true } listener)
+        {
+            return next(context);
+        }
+
+        if (context.Features.Get<ITlsConnectionFeature>() is null)
+        {
+            return RefuseAsync(context, listener, ErrorCode.MalformedRequest, "this port requires TLS; use https:// instead of http://");
+        }
+
+        ClientCertificateCheck? check = context.Features.Get<ClientCertificateCheck>();
+        if (!listener.AsksForCertificates || check is { Flaw: null })
+        {
+            return next(context);
+        }
+
+        context.Connection.ClientCertificate = null; // nobody behind this takes it for one that was accepted
+        return listener.Kind != ListenerKind.Metrics && Health.Any(path => context.Request.Path.StartsWithSegments(path, StringComparison.Ordinal))
+            ? next(context)
+            : RefuseAsync(
+                context, listener, ErrorCode.Unauthenticated,
+                $"this node requires a client certificate issued by tls.client-ca: {check?.Flaw ?? "no certificate was verified"}");
+    }
+
+    private static Task RefuseAsync(HttpContext context, ListenerMark listener, ErrorCode code, string why)
+    {
+        if (listener.Kind != ListenerKind.Grpc)
+        {
+            return Problem.WriteAsync(context, code, why);
+        }
+
+        GrpcFrontDoor.Refuse(context, Refusal.Of(code, why));
+        return Task.CompletedTask;
+    }
+}

@@ -1,0 +1,84 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.IO.Pipelines;
+using System.Text;
+using GoQueue.Core;
+using GoQueue.Server.Configuration;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
+
+namespace GoQueue.Server.Protocols.Connections;
+
+/// <summary>
+/// What a caller is told whose connection is closed before its first request, in the protocol that it speaks, so that it reads why and not only that the connection was closed.
+/// </summary>
+internal static class LastWords
+{
+    private const byte SettingsFrame = 4;
+    private const byte GoAwayFrame = 7;
+    private const int EnhanceYourCalm = 11;
+
+    /// <summary>There is no place for the connection.</summary>
+    public static async Task TurnAwayAsync(ConnectionContext connection, string why)
+    {
+        if (connection.Features.Get<ListenerMark>()?.Kind == ListenerKind.Kafka)
+        {
+            return; // an answer of Kafka's belongs to a request, and there is none yet
+        }
+
+        bool isHttp2 = connection.Features.Get<ITlsApplicationProtocolFeature>() is { ApplicationProtocol.IsEmpty: false } chosen
+            ? chosen.ApplicationProtocol.Span.SequenceEqual("h2"u8)
+            : connection.Features.Get<ListenerMark>()?.Kind == ListenerKind.Grpc;
+        await connection.Transport.Output.WriteAsync(isHttp2 ? GoAway(why) : Answer("503 Service Unavailable", "Retry-After: 1\r\n", ErrorCode.Overloaded, why));
+    }
+
+    /// <summary>The listener has no TLS. A client that tries a handshake would wait for its answer until the time is over; this it takes for no TLS at once.</summary>
+    public static async Task AskForNoTlsAsync(ConnectionContext connection, ConnectionDelegate next)
+    {
+        if (await BeginsWithHandshakeAsync(connection.Transport.Input))
+        {
+            await connection.Transport.Output.WriteAsync(Answer("400 Bad Request", string.Empty, ErrorCode.MalformedRequest,
+                "this port does not use TLS: use http:// instead of https://"));
+            return;
+        }
+
+        await next(connection);
+    }
+
+    private static async Task<bool> BeginsWithHandshakeAsync(PipeReader input)
+    {
+        try
+        {
+            ReadResult read = await input.ReadAsync();
+            bool isHandshake = read.Buffer.Length >= PrefaceWatch.Tls.Length && read.Buffer.Slice(0, PrefaceWatch.Tls.Length).ToArray().AsSpan().SequenceEqual(PrefaceWatch.Tls);
+            input.AdvanceTo(isHandshake ? read.Buffer.End : read.Buffer.Start); // unread bytes would turn the close into a reset, and the caller might lose the answer
+            return isHandshake;
+        }
+        catch (Exception gone) when (gone is ConnectionAbortedException or ConnectionResetException or OperationCanceledException)
+        {
+            return false; // the next handler meets the same, and knows what to do then
+        }
+    }
+
+    private static byte[] Answer(string status, string headers, ErrorCode code, string why)
+    {
+        string body = $$"""{"title":"{{why}}","status":{{status[..3]}},"code":"{{ErrorCodes.Name(code)}}","retriable":{{(ErrorCodes.IsRetriable(code) ? "true" : "false")}}}""";
+        return Encoding.ASCII.GetBytes(
+            $"HTTP/1.1 {status}\r\nConnection: close\r\n{headers}Content-Type: application/problem+json\r\nContent-Length: {body.Length}\r\n\r\n{body}");
+    }
+
+    /// <summary>The empty settings that a server begins with, then the end of the connection (RFC 9113, 6.5 and 6.8).</summary>
+    private static byte[] GoAway(string why)
+    {
+        const int HeaderBytes = 9;
+        byte[] reason = Encoding.ASCII.GetBytes(why);
+        byte[] frames = new byte[HeaderBytes + HeaderBytes + 8 + reason.Length];
+        frames[3] = SettingsFrame;
+        Span<byte> last = frames.AsSpan(HeaderBytes);
+        BinaryPrimitives.WriteUInt16BigEndian(last[1..], (ushort)(8 + reason.Length));
+        last[3] = GoAwayFrame;
+        BinaryPrimitives.WriteInt32BigEndian(last[(HeaderBytes + 4)..], EnhanceYourCalm);
+        reason.CopyTo(last[(HeaderBytes + 8)..]);
+        return frames;
+    }
+}

@@ -1,0 +1,97 @@
+using System.Net;
+using GoQueue.Metadata.Tenants;
+using GoQueue.Server.Configuration;
+using GoQueue.Server.Security;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+
+namespace GoQueue.Server.Protocols.Connections;
+
+/// <summary>The connections of clients that are open, and how many each address has. Any thread; the lock is short and taken when connections begin and end.</summary>
+internal sealed class OpenConnections(HttpOptions http, TimeProvider time)
+{
+    private readonly Lock gate = new();
+    private readonly HashSet<ClientConnection> open = [];
+    private readonly Dictionary<IPAddress, int> byAddress = [];
+    private long refused;
+
+    /// <summary>Turned away because their address had too many.</summary>
+    public long Refused => Volatile.Read(ref refused);
+
+    /// <summary>Null when its address has as many as one may have; <paramref name="why"/> then says so.</summary>
+    public ClientConnection? TryBegin(ConnectionContext connection, out string why)
+    {
+        why = string.Empty;
+        ClientConnection begun = new(
+            connection.Features.Get<ListenerMark>()?.Kind ?? ListenerKind.Http,
+            connection.RemoteEndPoint,
+            time.GetUtcNow(),
+            connection.Features.Get<IConnectionSocketFeature>()?.Socket);
+        lock (gate)
+        {
+            if (begun.Address is { } address)
+            {
+                int count = byAddress.GetValueOrDefault(address);
+                int most = http.MaxConnectionsPerAddress;
+                if (most > 0 && count >= most)
+                {
+                    refused++;
+                    why =
+                        $"{address} has {count} open connections to this node, the limit set by http.max-connections-per-address; share "
+                        + "or close connections";
+                    return null;
+                }
+
+                byAddress[address] = count + 1;
+            }
+
+            open.Add(begun);
+        }
+
+        connection.Features.Set(begun);
+        return begun;
+    }
+
+    public void End(ClientConnection connection)
+    {
+        lock (gate)
+        {
+            if (!open.Remove(connection) || connection.Address is not { } address)
+            {
+                return;
+            }
+
+            int left = byAddress[address] - 1;
+            if (left == 0)
+            {
+                byAddress.Remove(address);
+            }
+            else
+            {
+                byAddress[address] = left;
+            }
+        }
+    }
+
+    /// <summary>How many count for whose quota.</summary>
+    public IReadOnlyDictionary<QuotaSubject, int> CountHolders()
+    {
+        lock (gate)
+        {
+            return open.SelectMany(static connection => connection.Holders).CountBy(static holder => holder).ToDictionary();
+        }
+    }
+
+    /// <summary>As they are now, the oldest first.</summary>
+    public IReadOnlyList<ClientConnection> List()
+    {
+        ClientConnection[] now;
+        lock (gate)
+        {
+            now = [.. open];
+        }
+
+        Array.Sort(now, static (left, right) => left.Since.CompareTo(right.Since));
+        return now;
+    }
+}

@@ -1,0 +1,70 @@
+using GoQueue.Core;
+using GoQueue.Server.Configuration;
+using GoQueue.Server.Protocols.Grpc;
+using GoQueue.Server.Security;
+
+namespace GoQueue.Server.Protocols.Connections;
+
+/// <summary>
+/// Bounds the subscriptions that one client has at one time, so that none takes the threads and buffers of all. A client is who it has shown to be, or else its address. Any thread; the
+/// lock is taken when subscriptions begin and end.
+/// </summary>
+internal sealed class SubscriptionPlaces(GrpcLimits limits)
+{
+    private readonly Lock gate = new();
+    private readonly Dictionary<string, int> byClient = new(StringComparer.Ordinal);
+
+    /// <summary>Dispose it when the subscription ends.</summary>
+    /// <exception cref="global::Grpc.Core.RpcException">The client has as many as it may have.</exception>
+    public IDisposable Enter(HttpContext http)
+    {
+        string client = ClientConnection.UserOf(http) ?? http.Connection.RemoteIpAddress?.ToString() ?? string.Empty;
+        lock (gate)
+        {
+            int count = byClient.GetValueOrDefault(client);
+            int most = limits.MaxSubscriptionsPerClient;
+            if (most > 0 && count >= most)
+            {
+                throw Refusal.Of(ErrorCode.Overloaded,
+                    $"{client} has {count} open subscriptions on this node, the limit set by grpc.max-subscriptions-per-client; close "
+                    + "subscriptions, or use a consumer group");
+            }
+
+            byClient[client] = count + 1;
+        }
+
+        ClientConnection? connection = http.Features.Get<ClientConnection>();
+        connection?.SubscriptionBegan();
+        return new Place(this, client, connection);
+    }
+
+    private void Leave(string client)
+    {
+        lock (gate)
+        {
+            int left = byClient[client] - 1;
+            if (left == 0)
+            {
+                byClient.Remove(client);
+            }
+            else
+            {
+                byClient[client] = left;
+            }
+        }
+    }
+
+    private sealed class Place(SubscriptionPlaces places, string client, ClientConnection? connection) : IDisposable
+    {
+        private int isLeft;
+
+        public void Dispose()
+        {
+            if (Interlocked.Exchange(ref isLeft, 1) == 0)
+            {
+                connection?.SubscriptionEnded();
+                places.Leave(client);
+            }
+        }
+    }
+}

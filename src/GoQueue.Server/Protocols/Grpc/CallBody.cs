@@ -1,0 +1,113 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Runtime.CompilerServices;
+using GoQueue.Server.Configuration;
+using Grpc.Core;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace GoQueue.Server.Protocols.Grpc;
+
+/// <summary>
+/// The request body of one call as the gRPC library reads it. What the library would wait for without end has a limit here: the rest of a message that
+/// has begun, and the message of a call that takes one. Whoever waits is also woken when the call must end for another reason.
+/// </summary>
+/// <param name="expectsMessage">The call takes one message, so also a wait with nothing begun is limited.</param>
+internal sealed class CallBody(PipeReader input, bool expectsMessage, GrpcLimits limits, CallWatchdog watchdog) : PipeReader, IRequestBodyPipeFeature
+{
+    private Watch? watch;
+    private RpcException? ending;
+    private ReadOnlySequence<byte> unread;
+    private bool isInsideMessage;
+
+    public PipeReader Reader => this;
+
+    /// <summary>Ends reading, now or when it comes to wait, with this exception. From any thread.</summary>
+    public void End(RpcException reason)
+    {
+        Interlocked.CompareExchange(ref ending, reason, null);
+        try
+        {
+            input.CancelPendingRead();
+        }
+        catch (Exception ended) when (Transport.IsFailure(ended))
+        {
+            // Kestrel has aborted or closed the body already: whoever reads it is awake.
+        }
+    }
+
+    /// <summary>After it no time-out will fire, which every end of a call needs: Kestrel uses the same objects for the next call.</summary>
+    public void Close() => watch?.Disarm();
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
+    {
+        ReadResult result;
+        try
+        {
+            ValueTask<ReadResult> read = input.ReadAsync(cancellationToken);
+            if (!read.IsCompleted && (expectsMessage || isInsideMessage))
+            {
+                watch ??= new Watch(watchdog, Expire);
+                watch.Arm(limits.MessageTimeout);
+            }
+
+            result = await read;
+        }
+        catch (Exception gone) when (Transport.IsFailure(gone) && !cancellationToken.IsCancellationRequested)
+        {
+            throw Gone();
+        }
+
+        if (result.IsCanceled && ending is { } reason)
+        {
+            input.AdvanceTo(result.Buffer.Start);
+            throw reason;
+        }
+
+        unread = result.Buffer;
+        return result;
+    }
+
+    public override void AdvanceTo(SequencePosition consumed) => AdvanceTo(consumed, consumed);
+
+    public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
+    {
+        Note(consumed);
+        try
+        {
+            input.AdvanceTo(consumed, examined);
+        }
+        catch (Exception gone) when (Transport.IsFailure(gone))
+        {
+            throw Gone();
+        }
+    }
+
+    public override bool TryRead(out ReadResult result)
+    {
+        bool read = input.TryRead(out result);
+        unread = result.Buffer;
+        return read;
+    }
+
+    public override void CancelPendingRead() => input.CancelPendingRead();
+
+    public override void Complete(Exception? exception = null) => input.Complete(exception);
+
+    private void Note(SequencePosition consumed)
+    {
+        ReadOnlySequence<byte> rest = unread.Slice(consumed);
+        if (rest.Length < unread.Length)
+        {
+            watch?.Disarm(); // a message has come whole; the time of the next one begins anew
+        }
+
+        isInsideMessage = !rest.IsEmpty;
+        unread = default;
+    }
+
+    private void Expire() => End(Refusal.Of(Core.ErrorCode.Timeout,
+        $"a message was not received completely within {limits.MessageTimeout.TotalSeconds} s"));
+
+    private static RpcException Gone() => new(new Status(StatusCode.Cancelled, "the client cancelled the call"));
+}

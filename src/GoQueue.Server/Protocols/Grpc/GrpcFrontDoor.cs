@@ -1,0 +1,170 @@
+using Google.Protobuf;
+using GoQueue.Core;
+using GoQueue.Server.Configuration;
+using GoQueue.Server.Protocols.Rest;
+using GoQueue.Server.Runtime;
+using GoQueue.Server.Security;
+using GoQueue.Server.Security.Tenants;
+using Grpc.AspNetCore.Server;
+using Grpc.Core;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
+
+namespace GoQueue.Server.Protocols.Grpc;
+
+/// <summary>
+/// What every call of the gRPC listener passes around the gRPC library: checks of the headers, the limits on waiting for the client, the end with the
+/// node, and the reason of failures that the library words itself.
+/// </summary>
+internal sealed class GrpcFrontDoor(GrpcLimits limits, NodeServing serving, AccessDoor access, QuotaGate quotas, CallWatchdog watchdog, NodeShortages shortages, CountRefusal count, IHostApplicationLifetime host, ILoggerFactory logging)
+{
+    private static readonly string DeadlineExceeded = ((int)StatusCode.DeadlineExceeded).ToString();
+
+    private readonly ILogger log = logging.CreateLogger("GoQueue.Server.Grpc.GrpcFrontDoor");
+
+    public async Task InvokeAsync(HttpContext http, RequestDelegate next)
+    {
+        Endpoint? endpoint = http.GetEndpoint();
+        GrpcMethodMetadata? method = endpoint?.Metadata.GetMetadata<GrpcMethodMetadata>();
+        if (endpoint is not null && method is null)
+        {
+            await next(http); // routing has found the path and refuses the verb
+            return;
+        }
+
+        RpcException? refusal = method is null ? new RpcException(new Status(StatusCode.Unimplemented, "there is no such method"))
+            : !serving.IsServing && !method.Method.ServiceName.StartsWith("grpc.", StringComparison.Ordinal) ? Refusal.NodeStops()
+            : CallHeaders.Refuse(http.Request.Headers, limits) ?? ((await access.RefuseAsync(http) ?? await quotas.AdmitAsync(http)) is { } denied ? Refusal.Of(denied) : null);
+        if (refusal is null)
+        {
+            await RunAsync(http, next, method!.Method.Type is MethodType.Unary or MethodType.ServerStreaming);
+            await access.EndedAsync(http, ResultOf(http));
+            return;
+        }
+
+        Refuse(http, refusal);
+    }
+
+    /// <summary>Answers a call that nothing has looked at yet.</summary>
+    public static void Refuse(HttpContext http, RpcException refusal)
+    {
+        http.Response.ContentType = "application/grpc";
+        Write(http, refusal);
+    }
+
+    private async Task RunAsync(HttpContext http, RequestDelegate next, bool takesOneMessage)
+    {
+        ClientConnection? connection = http.Features.Get<ClientConnection>();
+        connection?.RequestBegan(http);
+        LiftBodyLimits(http);
+        CallBody body = new(http.Request.BodyReader, takesOneMessage, limits, watchdog);
+        http.Features.Set<IRequestBodyPipeFeature>(body);
+        if (!takesOneMessage && http.Request.Headers.ContainsKey("grpc-timeout"))
+        {
+            http.Features.Set<IHttpResetFeature>(new DeadlineReset(http.Features, http.Features.GetRequiredFeature<IHttpResetFeature>()));
+        }
+
+        CancellationToken clientGone = http.RequestAborted;
+        using CancellationTokenSource? ending = http.GetEndpoint()!.Metadata.GetMetadata<EndsWithTheNodeAttribute>() is null
+            ? null
+            : CancellationTokenSource.CreateLinkedTokenSource(clientGone, host.ApplicationStopping);
+        if (ending is not null)
+        {
+            http.RequestAborted = ending.Token;
+        }
+
+        await using CancellationTokenRegistration stopping = takesOneMessage
+            ? default
+            : host.ApplicationStopping.UnsafeRegister(static body => ((CallBody)body!).End(Refusal.NodeStops()), body);
+        try
+        {
+            await next(http);
+            bool isEndedWithTheNode = ending is { IsCancellationRequested: true };
+            if (!clientGone.IsCancellationRequested && !IsPastDeadline(http)
+                && http.Features.Get<IServerCallContextFeature>() is { } call && Reason(call.ServerCallContext, isEndedWithTheNode) is { } reason)
+            {
+                Write(http, reason);
+            }
+
+            await new WriteTimeout(http, limits, watchdog).CompleteAsync();
+        }
+        catch (RpcException)
+        {
+            Log.ClientGone(log, http.Request.Path);
+        }
+        finally
+        {
+            connection?.RequestEnded(http);
+            body.Close();
+        }
+    }
+
+    /// <summary>What the client is told instead of the library's own words; null when the call succeeded or says its reason already.</summary>
+    private RpcException? Reason(ServerCallContext call, bool isEndedWithTheNode)
+    {
+        switch (call.Status)
+        {
+            case { StatusCode: StatusCode.OK }:
+                return null;
+            case { DebugException: OperationCanceledException } when host.ApplicationStopping.IsCancellationRequested:
+            case var _ when isEndedWithTheNode:
+                return Refusal.NodeStops();
+            case { DebugException: InvalidProtocolBufferException or InvalidDataException or { Source: "Grpc.AspNetCore.Server" } }:
+                return Refusal.Of(ErrorCode.MalformedRequest, "the request is not a valid message for this method");
+            case { DebugException: OutOfMemoryException }:
+                shortages.Note(Shortage.Heap);
+                return Refusal.Of(ErrorCode.Overloaded,
+                    "the node ran out of memory during this call; the call may or may not have taken effect");
+            case { DebugException: { } failure }:
+                Log.CallFailed(log, failure, call.Method);
+                return Refusal.Of(ErrorCode.Internal, "internal server error; see the server log");
+            case { StatusCode: StatusCode.ResourceExhausted } when call.ResponseTrailers.Count == 0:
+                if (RestContext.Publishes(call.GetHttpContext()))
+                {
+                    count(ErrorCode.MessageTooLarge);
+                }
+
+                return Refusal.TooLarge(limits.MaxMessageBytes);
+            case { StatusCode: StatusCode.Internal } when call.ResponseTrailers.Count == 0:
+                return Refusal.Of(new Error(ErrorCode.MalformedRequest, call.Status.Detail), status: StatusCode.Internal);
+            default:
+                return null;
+        }
+    }
+
+    /// <summary>The library has ended the call and said why. Kestrel may still be sending that, so it must not be touched.</summary>
+    private static bool IsPastDeadline(HttpContext http) => http.Response.Headers.GrpcStatus == DeadlineExceeded || Trailers(http).GrpcStatus == DeadlineExceeded;
+
+    private static IHeaderDictionary Trailers(HttpContext http) => http.Features.GetRequiredFeature<IHttpResponseTrailersFeature>().Trailers;
+
+    private static void Write(HttpContext http, RpcException refusal)
+    {
+        IHeaderDictionary target = http.Response.HasStarted ? Trailers(http) : http.Response.Headers;
+        target["grpc-status"] = ((int)refusal.StatusCode).ToString();
+        target["grpc-message"] = refusal.Status.Detail;
+        foreach (global::Grpc.Core.Metadata.Entry entry in refusal.Trailers)
+        {
+            target[entry.Key] = entry.IsBinary ? Convert.ToBase64String(entry.ValueBytes) : entry.Value;
+        }
+    }
+
+    private static string ResultOf(HttpContext http)
+    {
+        string status = http.Response.Headers.GrpcStatus.ToString() is { Length: > 0 } early ? early : Trailers(http).GrpcStatus.ToString();
+        return status is "0" or "" ? "ok" : int.TryParse(status, out int code) ? $"refused: {(StatusCode)code}" : "refused";
+    }
+
+    /// <summary>The body of a streaming call has no end: the limit is per message, and the time-outs are ours.</summary>
+    private static void LiftBodyLimits(HttpContext http)
+    {
+        if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } size)
+        {
+            size.MaxRequestBodySize = null;
+        }
+
+        if (http.Features.Get<IHttpMinRequestBodyDataRateFeature>() is { } rate)
+        {
+            rate.MinDataRate = null;
+        }
+    }
+}

@@ -1,0 +1,296 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using System.Text;
+using GoQueue.Core;
+using GoQueue.Kafka.Serving;
+using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Tenants;
+using GoQueue.Server.Security;
+using GoQueue.Server.Security.Audit;
+using GoQueue.Server.Security.Authentication;
+using GoQueue.Server.Security.Tenants;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace GoQueue.Server.Protocols.Kafka;
+
+/// <summary>
+/// A Kafka client as a caller like any other: it stands behind a request of the same shape as those of the other listeners, so that keys, rules and the audit log are the same. One user at a
+/// time.
+/// </summary>
+internal sealed class KafkaCaller : IKafkaClient
+{
+    /// <summary>Decisions kept, so that a request costs a look-up.</summary>
+    private const int MaxAllowed = 10_000;
+
+    private const int TcpLevel = 6;
+    private const int QuickAck = 12;
+
+    private readonly HttpContext http = new DefaultHttpContext();
+    private readonly ConnectionContext connection;
+    private readonly AccessGate gate;
+    private readonly AccessDoor access;
+    private readonly CallerAuthentication authentication;
+    private readonly QuotaGate quotas;
+    private readonly CredentialCheck credentials;
+    private readonly HashSet<(AccessActions Action, ResourceKind Kind, string Name)> allowed = [];
+    private AccessPolicy? seen;
+    private bool isKnown;
+    private Caller? principal; // of the first SASL authentication
+    private string? clientId;
+    private ScramLogin? scram; // between its two messages
+
+    public KafkaCaller(
+        ConnectionContext connection, AccessGate gate, AccessDoor access, CallerAuthentication authentication, CredentialCheck credentials,
+        QuotaGate quotas)
+    {
+        this.connection = connection;
+        this.gate = gate;
+        this.access = access;
+        this.authentication = authentication;
+        this.quotas = quotas;
+        this.credentials = credentials;
+        Open = connection.Features.Get<ClientConnection>();
+        http.Features.Set(Open);
+        http.Features.Set(connection.Features.Get<ITlsConnectionFeature>());
+        http.Connection.RemoteIpAddress = (connection.RemoteEndPoint as IPEndPoint)?.Address;
+    }
+
+    public string Address => connection.RemoteEndPoint?.ToString() ?? "a client";
+
+    public string Software { get; set; } = string.Empty;
+
+    public bool MustLogIn => gate.IsOn && !isKnown;
+
+    public TimeSpan? SessionLifetime => isKnown ? credentials.LifetimeOf(http.Caller()) : null;
+
+    public bool HasSessionEnded => credentials.Refuse(http.Caller()) is not null;
+
+    public Error? RefuseSession()
+    {
+        Error? refusal = credentials.Refuse(http.Caller());
+        if (refusal is { } ended)
+        {
+            access.CountFailure(http, ended);
+        }
+
+        return refusal;
+    }
+
+    public void AcknowledgeReceived()
+    {
+        if (!OperatingSystem.IsLinux() || connection.Features.Get<IConnectionSocketFeature>()?.Socket is not { } socket)
+        {
+            return; // other systems have no such option, and wait for less
+        }
+
+        try
+        {
+            socket.SetRawSocketOption(TcpLevel, QuickAck, [1, 0, 0, 0]);
+        }
+        catch (Exception gone) when (gone is SocketException or ObjectDisposedException)
+        {
+            // whoever reads from it hears of that
+        }
+    }
+
+    private ClientConnection? Open { get; }
+
+    /// <summary>A certificate that the listener has checked is a login.</summary>
+    public async ValueTask KnowByCertificateAsync()
+    {
+        if (gate.IsOn && connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate is not null)
+        {
+            await EstablishAsync(string.Empty, connection.ConnectionClosed);
+        }
+    }
+
+    public async ValueTask<Error?> LogInAsync(string user, string password, CancellationToken cancellationToken)
+    {
+        if (!gate.IsOn)
+        {
+            return null; // everybody may do everything, whatever they say
+        }
+
+        string pair = $"{user.Replace(":", string.Empty, StringComparison.Ordinal)}:{password}";
+        Error? refusal = await EstablishAsync($"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes(pair))}", cancellationToken);
+        return refusal is null || ApiKey.TryParse(password, out _)
+            ? refusal
+            : new Error(ErrorCode.Unauthenticated, $"the password is not an API key: expected {ApiKey.Prefix} followed by 56 characters");
+    }
+
+    public async ValueTask<Error?> LogInAsync(string token, CancellationToken cancellationToken) => gate.IsOn ? await EstablishAsync($"Bearer {token}", cancellationToken) : null;
+
+    public async ValueTask<Result<string>> ContinueScramAsync(bool isLong, string message, CancellationToken cancellationToken)
+    {
+        if (!gate.IsOn)
+        {
+            return new Error(
+                ErrorCode.Unauthenticated,
+                "SCRAM is unavailable because authentication is disabled (auth.enabled); use security.protocol=PLAINTEXT or SSL");
+        }
+
+        AccessKey? key = null;
+        (ScramLogin? begun, scram) = (scram, null);
+        ScramLogin login = begun ?? new ScramLogin(isLong ? HashAlgorithmName.SHA512 : HashAlgorithmName.SHA256);
+        Result<string> answer = begun is null ? login.Begin(message) : login.Finish(message, authentication.KeysInForce(), out key);
+        if (!answer.IsOk)
+        {
+            Know(null);
+            await access.FailedAsync(http, answer.Error);
+        }
+        else if (key is null)
+        {
+            scram = login;
+        }
+        else if (BeginSession(Caller.Of(key, http)) is { } refusal)
+        {
+            return refusal;
+        }
+
+        return answer;
+    }
+
+    public Creator Creator => http.Caller().Creator;
+
+    public string Enter(string name) => gate.Enter(http, name);
+
+    public string Leave(string name) => http.Shown(name);
+
+    public string LeaveText(string text) => http.Caller().Names.LeaveText(text);
+
+    public Error? Refuse(AccessActions action, ResourceKind kind, string name = "")
+    {
+        if (!gate.IsOn || http.Features.Get<AuditTrail>() is not null)
+        {
+            return gate.Refuse(http, action, kind, name);
+        }
+
+        AccessPolicy now = gate.Policy;
+        if (!ReferenceEquals(seen, now))
+        {
+            seen = now;
+            allowed.Clear();
+        }
+
+        if (allowed.Contains((action, kind, name)))
+        {
+            return null;
+        }
+
+        Error? refusal = gate.Refuse(http, action, kind, name); // refusals are counted each time
+        if (refusal is null && allowed.Count < MaxAllowed)
+        {
+            allowed.Add((action, kind, name));
+        }
+
+        return refusal;
+    }
+
+    public bool Shows(ResourceKind kind, string name) => gate.Shows(http, kind, name);
+
+    public async ValueTask<Error?> AdmitAsync(string? clientId, CancellationToken cancellationToken)
+    {
+        if (!quotas.IsOn)
+        {
+            return null;
+        }
+
+        Name(clientId);
+        if (await quotas.ConnectAsync(http) is { } exceeded)
+        {
+            return exceeded;
+        }
+
+        await quotas.PaceAsync(http, QuotaResource.RequestRate, 1, cancellationToken);
+        return null;
+    }
+
+    public IPublishShare Share => quotas.ShareOf(http);
+
+    public ValueTask<TimeSpan> CountAsync(QuotaResource rate, long bytes, CancellationToken cancellationToken) => quotas.PaceAsync(http, rate, bytes, cancellationToken);
+
+    public void Begin(string? clientId, string? act)
+    {
+        Name(clientId);
+        if (act is not null)
+        {
+            http.Request.Method = $"Kafka {act}";
+            http.Features.Set(new AuditTrail());
+        }
+
+        Open?.RequestBegan(http);
+    }
+
+    public async ValueTask EndAsync(string result)
+    {
+        Open?.RequestEnded(http);
+        if (http.Features.Get<AuditTrail>() is not null)
+        {
+            await access.EndedAsync(http, result);
+            http.Features.Set<AuditTrail>(null);
+        }
+    }
+
+    private void Name(string? clientId)
+    {
+        if (clientId == this.clientId)
+        {
+            return;
+        }
+
+        this.clientId = clientId;
+        string shown = string.Concat((clientId ?? string.Empty).Select(static c => c is > ' ' and <= '~' ? c : '?'));
+        http.Request.Headers.UserAgent = shown;
+        http.Request.Headers[Caller.ClientIdHeader] = shown;
+        http.Features.Set(http.Caller() with { ClientId = Caller.ClientIdOf(http) });
+    }
+
+    /// <param name="header">Empty to authenticate by the client certificate.</param>
+    private async ValueTask<Error?> EstablishAsync(string header, CancellationToken cancellationToken)
+    {
+        DefaultHttpContext login = new() { RequestAborted = cancellationToken };
+        login.Connection.RemoteIpAddress = http.Connection.RemoteIpAddress;
+        login.Features.Set(http.Features.Get<ITlsConnectionFeature>());
+        login.Request.Headers.Authorization = header;
+        if (await access.AuthenticateAsync(login) is { } refusal)
+        {
+            Know(null);
+            return refusal;
+        }
+
+        if (header.Length > 0)
+        {
+            return BeginSession(login.Caller());
+        }
+
+        Know(login.Caller()); // SASL can still replace this identity
+        return null;
+    }
+
+    /// <summary>Re-authentication must keep the principal: the connection holds its transactions, leases and prefetched records.</summary>
+    private Error? BeginSession(Caller caller)
+    {
+        principal ??= caller;
+        if (principal.User == caller.User && principal.Tenant == caller.Tenant)
+        {
+            Know(caller);
+            return null;
+        }
+
+        Know(null);
+        Error changed = new(ErrorCode.Unauthenticated, $"re-authentication cannot change the principal from {principal} to {caller}");
+        access.CountFailure(http, changed);
+        return changed;
+    }
+
+    private void Know(Caller? caller)
+    {
+        isKnown = caller is not null;
+        http.Features.Set(caller is null ? null : caller with { ClientId = http.Caller().ClientId });
+        allowed.Clear();
+        seen = null;
+    }
+}

@@ -1,0 +1,56 @@
+using GoQueue.Broker.Requests;
+using GoQueue.Broker.Requests.Groups;
+using GoQueue.Broker.Requests.Transactions;
+using GoQueue.Core;
+using GoQueue.Kafka.Serving;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Brokers;
+using GoQueue.Server.Configuration;
+using GoQueue.Server.Runtime;
+using Endpoint = GoQueue.Metadata.Brokers.Endpoint;
+
+namespace GoQueue.Server.Protocols.Kafka;
+
+/// <summary>The broker as the Kafka listener sees it.</summary>
+internal sealed class KafkaPorts(BrokerPorts broker, NodeState node, ServerOptions options) : IKafkaBroker
+{
+    public NodeId Self => broker.Self;
+
+    public bool IsServing => node.IsReady;
+
+    public CancellationToken Stopping => node.Draining;
+
+    public MetadataImage Image => broker.Image;
+
+    public ValueTask<MetadataImage> WaitForChangeAsync(long seenVersion, CancellationToken cancellationToken) => broker.WaitForChangeAsync(seenVersion, cancellationToken);
+
+    public int DefaultPartitions => options.Broker.DefaultPartitions;
+
+    public NodeStorage Storage()
+    {
+        (long size, long free) = (-1, -1);
+        try
+        {
+            DriveInfo disk = new(options.DataDirectory);
+            (size, free) = (disk.TotalSize, disk.AvailableFreeSpace);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            // What the partitions take is known all the same.
+        }
+
+        return new NodeStorage(Path.GetFullPath(options.DataDirectory), size, free, broker.IfOpen?.Held?.Invoke() ?? []);
+    }
+
+    public ITopicRequests Topics => broker;
+
+    public IPartitionRequests Partitions => broker.Here;
+
+    public IProducerRequests Producers => broker;
+
+    public IGroupRequests Groups => broker.Groups;
+
+    public ITransactionRequests Transactions => broker.Transactions;
+
+    public Endpoint? AddressOf(BrokerImage one) => one.Endpoints.Kafka;
+}

@@ -1,0 +1,85 @@
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using GoQueue.Core;
+using GoQueue.Server.Errors;
+using GoQueue.Server.Security.Tenants;
+
+namespace GoQueue.Server.Protocols.Rest;
+
+/// <summary>
+/// The one place where HTTP callers are told of a failure: <c>application/problem+json</c> with the stable <c>code</c> and whether repeating the
+/// same request can help.
+/// </summary>
+internal static class Problem
+{
+    private const int MaxInstanceLength = 256;
+    private static readonly JsonWriterOptions WriterOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
+    public static Task WriteAsync(HttpContext context, ErrorCode code, string detail) => WriteAsync(context, new Error(code, detail));
+
+    /// <param name="status">Where HTTP knows better than the table, as for a wrong method or media type.</param>
+    /// <param name="extra">More members for this problem.</param>
+    /// <param name="isRecognised">A repeat of the request does nothing twice. Else one whose outcome is unknown is not said to be retriable.</param>
+    public static async Task WriteAsync(HttpContext context, Error error, int? status = null, Action<Utf8JsonWriter>? extra = null, bool isRecognised = true)
+    {
+        HttpResponse response = context.Response;
+        if (response.HasStarted)
+        {
+            // Half an answer must not look like a whole one.
+            context.Abort();
+            return;
+        }
+
+        error = context.Shown(error);
+        bool isRetriable = IsRetriable(error.Code, isRecognised);
+        response.StatusCode = status ?? ErrorMapping.ToHttpStatus(error.Code);
+        response.ContentType = "application/problem+json";
+        if (error.Code == ErrorCode.Unauthenticated)
+        {
+            response.Headers.WWWAuthenticate = "Bearer";
+        }
+
+        if (isRetriable)
+        {
+            response.Headers.RetryAfter = error.Code == ErrorCode.DiskFull ? "10" : "1";
+        }
+
+        using (Utf8JsonWriter json = new(response.BodyWriter, WriterOptions))
+        {
+            string name = ErrorCodes.Name(error.Code);
+            json.WriteStartObject();
+            json.WriteString("type"u8, $"urn:goqueue:error:{name}");
+            json.WriteString("title"u8, ErrorCodes.Describe(error.Code));
+            json.WriteNumber("status"u8, response.StatusCode);
+            json.WriteString("detail"u8, error.Detail);
+            json.WriteString("instance"u8, Instance(context.Request.Path.Value ?? string.Empty));
+            json.WriteString("code"u8, name);
+            json.WriteBoolean("retriable"u8, isRetriable);
+            json.WriteString("traceId"u8, context.TraceIdentifier);
+            extra?.Invoke(json);
+            json.WriteEndObject();
+            json.Flush();
+            response.ContentLength = json.BytesCommitted;
+        }
+
+        await response.BodyWriter.FlushAsync(context.RequestAborted);
+    }
+
+    /// <summary>The problem of a publish: whether the message may be stored all the same.</summary>
+    public static Task WritePublishAsync(HttpContext context, Error error, bool isRecognised) =>
+        WriteAsync(context, error, extra: json => json.WriteBoolean("mayBeStored"u8, ErrorCodes.IsOutcomeUnknown(error.Code)), isRecognised: isRecognised);
+
+    /// <summary>The member <c>error</c> of one result among many.</summary>
+    public static void WriteShort(Utf8JsonWriter json, Error error, bool isRecognised = true)
+    {
+        json.WriteStartObject("error"u8);
+        json.WriteString("code"u8, ErrorCodes.Name(error.Code));
+        json.WriteString("detail"u8, error.Detail);
+        json.WriteBoolean("retriable"u8, IsRetriable(error.Code, isRecognised));
+        json.WriteEndObject();
+    }
+
+    private static bool IsRetriable(ErrorCode code, bool isRecognised) => ErrorCodes.IsRetriable(code) && (isRecognised || !ErrorCodes.IsOutcomeUnknown(code));
+
+    private static string Instance(string path) => path.Length <= MaxInstanceLength ? path : string.Concat(path.AsSpan(0, MaxInstanceLength), "...");
+}

@@ -1,0 +1,195 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Google.Protobuf;
+using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Requests;
+using GoQueue.Contracts.Json;
+using GoQueue.Core;
+using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Tenants;
+using GoQueue.Metadata.Topics;
+using GoQueue.Server.Configuration;
+using GoQueue.Server.Protocols.Rest.Json;
+using GoQueue.Server.Protocols.Routing;
+using GoQueue.Server.Runtime;
+using GoQueue.Server.Security;
+using GoQueue.Server.Security.Audit;
+using GoQueue.Server.Security.Tenants;
+
+namespace GoQueue.Server.Protocols.Rest;
+
+/// <summary>What every REST endpoint stands on.</summary>
+internal sealed class RestContext(
+    ServerOptions options,
+    ITopicRequests topics,
+    IPartitionRoutes partitions,
+    IMetadataView metadata,
+    BodyMemory bodyMemory,
+    NodeState node,
+    AccessGate access,
+    QuotaGate quotas,
+    TimeProvider time)
+{
+    public HttpOptions Limits { get; } = options.Http;
+
+    public ITopicRequests Topics { get; } = topics;
+
+    /// <summary>Every partition, wherever it is led: what is led elsewhere is passed on.</summary>
+    public IPartitionRoutes Partitions { get; } = partitions;
+
+    public NodeState Node { get; } = node;
+
+    public AccessGate Access { get; } = access;
+
+    public QuotaGate Quotas { get; } = quotas;
+
+    public TimeProvider Time { get; } = time;
+
+    public UnixMillis Now => UnixMillis.From(Time);
+
+    /// <summary>Takes over one reference of the batch. Its messages go where their keys are, also when that has changed a moment ago.</summary>
+    public async ValueTask<PublishReceipt> PublishAsync(PublishRequest request)
+    {
+        using SharedBuffer batch = request.Batch;
+        PublishReceipt receipt = await Partitions.PublishAsync(request with { Batch = batch.Retain() });
+        return MovedMessages.Concerns(request, receipt) ? await Moved().PublishAsync(request, receipt.Repeats) : receipt;
+    }
+
+    public MovedMessages Moved() => new(Partitions, metadata, Time);
+
+    /// <summary>The body can arrive long after the headers, so the caller is authorized again.</summary>
+    public async ValueTask<Result<RequestBody>> ReadBodyAsync(HttpContext context)
+    {
+        Result<RequestBody> body = await RequestBody.ReadAsync(context, Limits, bodyMemory);
+        if (!body.IsOk || Access.RefuseAfterWait(context) is not { } refusal)
+        {
+            return body;
+        }
+
+        body.Value.Dispose();
+        return refusal;
+    }
+
+    public static bool Publishes(HttpContext context) =>
+        context.GetEndpoint()?.Metadata.GetOrderedMetadata<NeedsAttribute>().Any(static need => need is { Action: AccessActions.Publish, Resource: ResourceKind.Topic }) == true;
+
+    /// <summary>Null: the problem is answered already. What is to be published waits as quotas say.</summary>
+    public async ValueTask<RequestBody?> ReadJsonAsync(HttpContext context)
+    {
+        if (await RequestBody.ReadJsonAsync(context, Limits, bodyMemory) is not { } body)
+        {
+            return null;
+        }
+
+        Error? exceeded = Quotas.IsOn && Publishes(context)
+            ? await Quotas.EnterAsync(context, QuotaResource.PublishRate, body.Span.Length)
+            : null;
+        if ((exceeded ?? Access.RefuseAfterWait(context)) is not { } refusal)
+        {
+            return body;
+        }
+
+        body.Dispose();
+        await Problem.WriteAsync(context, refusal);
+        return null;
+    }
+
+    /// <summary>A body that is a message of the protocol in JSON. Null: the problem is answered already. An empty body stands for one without fields.</summary>
+    public async Task<T?> ReadMessageAsync<T>(HttpContext context)
+        where T : class, IMessage<T>, new()
+    {
+        using RequestBody? body = await ReadJsonAsync(context);
+        if (body is null)
+        {
+            return null;
+        }
+
+        AuditTrail.Note(context, body.Span);
+        try
+        {
+            T message = body.Span.IsEmpty ? new T() : MessageJson.Read<T>(body.Span.ToArray());
+            if (Access.RefuseBody(context, message) is not { } refusal)
+            {
+                return message;
+            }
+
+            await Problem.WriteAsync(context, refusal);
+        }
+        catch (Exception malformed) when (malformed is JsonException or InvalidOperationException)
+        {
+            // InvalidOperationException: half of a surrogate pair, which is no text.
+            await Problem.WriteAsync(context, ErrorCode.MalformedRequest, malformed.Message);
+        }
+
+        return null;
+    }
+
+    /// <summary>Null: the problem is answered already, or the caller may not do this to what the body names.</summary>
+    public async Task<T?> ReadAsync<T>(HttpContext context, JsonTypeInfo<T> type)
+        where T : class
+    {
+        using RequestBody? body = await ReadJsonAsync(context);
+        if (body is null)
+        {
+            return null;
+        }
+
+        AuditTrail.Note(context, body.Span);
+        Error problem;
+        try
+        {
+            if (JsonSerializer.Deserialize(body.Span, type) is { } value)
+            {
+                if (Access.RefuseBody(context, value) is not { } refusal)
+                {
+                    return value;
+                }
+
+                problem = refusal;
+            }
+            else
+            {
+                problem = new Error(ErrorCode.MalformedRequest, "the body is null, expected an object");
+            }
+        }
+        catch (JsonException malformed)
+        {
+            problem = new Error(ErrorCode.MalformedRequest, BodyMistake.Describe(body.Span, type, malformed));
+        }
+        catch (InvalidOperationException)
+        {
+            problem = new Error(ErrorCode.MalformedRequest, "a text has half of a surrogate pair");
+        }
+
+        await Problem.WriteAsync(context, problem);
+        return null;
+    }
+
+    public static string GroupOf(HttpContext context) => (string)context.Request.RouteValues["group"]!;
+
+    /// <summary>The topic the route names. The server has decoded the path once; what is still encoded then is not a name.</summary>
+    public Result<TopicImage> TopicOf(HttpContext context) => Topics.Describe((string)context.Request.RouteValues["topic"]!);
+
+    /// <summary>The partition the route names, which the topic has.</summary>
+    public Result<(TopicImage Topic, TopicPartition Partition)> PartitionOf(HttpContext context)
+    {
+        if (!TopicOf(context).TryGet(out TopicImage? topic, out Error error))
+        {
+            return error;
+        }
+
+        string text = (string)context.Request.RouteValues["partition"]!;
+        if (!int.TryParse(text, System.Globalization.NumberStyles.None, null, out int index))
+        {
+            return new Error(ErrorCode.InvalidArgument, "the partition in the path must be an integer of 0 or more");
+        }
+
+        return index < topic.Partitions.Count
+            ? (topic, new TopicPartition(topic.Id, new PartitionIndex(index)))
+            : UnknownPartition(topic, index);
+    }
+
+    public static Error UnknownPartition(TopicImage topic, int index) =>
+        new(ErrorCode.UnknownPartition,
+            $"topic {topic.Name} has partitions 0 to {topic.Partitions.Count - 1}; partition {index} does not exist");
+}

@@ -1,0 +1,133 @@
+using GoQueue.Broker.Requests;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Topics;
+using GoQueue.Server.Runtime;
+
+namespace GoQueue.Server.Protocols.Routing;
+
+/// <summary>
+/// Messages that this node gave to a partition by their keys and that were refused there: partitions were added that have some of the keys, and this node had not heard of them (ADR 0020). Each message goes to
+/// the partition that has its key now, past those that may have stored it before.
+/// </summary>
+internal sealed class MovedMessages(IPartitionRequests partitions, IMetadataView metadata, TimeProvider time)
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+
+    /// <summary>Whether the messages have to move.</summary>
+    public static bool Concerns(in PublishRequest request, in PublishReceipt receipt) => request.KnownPartitions > 0 && receipt.Error.Code == ErrorCode.PreconditionFailed;
+
+    /// <summary>Several batches of one request go one after the other, so that each key keeps its order.</summary>
+    /// <param name="refused">Its batch stays with the caller.</param>
+    /// <param name="repeats">Of the refusal: messages that are there all the same, and are asked for again alone.</param>
+    public async ValueTask<PublishReceipt> PublishAsync(PublishRequest refused, RepeatedMessage[]? repeats)
+    {
+        if (!(await LearnAsync(refused)).TryGet(out TopicImage? topic, out Error unknown))
+        {
+            return PublishReceipt.Refused(unknown.Code, unknown.Detail);
+        }
+
+        List<Part> parts = Sort(refused, topic, repeats ?? []);
+        StoredMessage[] stored = new StoredMessage[parts.Sum(static part => part.Places.Count)];
+        PublishReceipt weakest = default;
+        int done = 0;
+        foreach (Part part in parts)
+        {
+            using SharedBuffer batch = part.Batch;
+            PublishRequest request = refused with { Partition = refused.Partition with { Partition = part.Partition }, Batch = batch.Retain(), KnownPartitions = part.KnownPartitions };
+            PublishReceipt receipt = await partitions.PublishAsync(request);
+            receipt = Concerns(request, receipt) ? await PublishAsync(request with { Batch = batch }, receipt.Repeats) : receipt;
+            if (!receipt.IsOk)
+            {
+                parts.Skip(done + 1).ToList().ForEach(static left => left.Batch.Release());
+                return done == 0 ? receipt : PublishReceipt.Refused(ErrorCode.OutcomeUnknown,
+                    $"partitions were added during the request, and only some of the messages were stored: {receipt.Error.Detail}");
+            }
+
+            weakest = done++ == 0 ? receipt : receipt with { Replicas = Math.Min(weakest.Replicas, receipt.Replicas), Flushed = weakest.Flushed && receipt.Flushed };
+            for (int i = 0; i < part.Places.Count; i++)
+            {
+                StoredMessage message = receipt.Find(i);
+                stored[part.Places[i]] = message with { MovedTo = message.MovedTo ?? part.Partition };
+            }
+        }
+
+        return weakest with { Repeats = null, Moved = stored };
+    }
+
+    /// <summary>The topic with more partitions than were known.</summary>
+    private async ValueTask<Result<TopicImage>> LearnAsync(PublishRequest refused)
+    {
+        using CancellationTokenSource patience = new(Patience, time);
+        try
+        {
+            for (MetadataImage image = metadata.Image; ; image = await metadata.WaitForChangeAsync(image.Version, patience.Token))
+            {
+                if (!image.TryGetTopic(refused.Partition.Topic, out TopicImage? topic))
+                {
+                    return new Error(ErrorCode.UnknownTopic, "the topic was deleted during the request");
+                }
+
+                if (topic.Partitions.Count > refused.KnownPartitions)
+                {
+                    return topic;
+                }
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            return new Error(ErrorCode.MetadataUnavailable,
+                $"partitions were added to the topic, but this node did not learn about them within {Patience.TotalSeconds} s: nothing "
+                + "was stored");
+        }
+    }
+
+    private List<Part> Sort(in PublishRequest refused, TopicImage topic, RepeatedMessage[] repeats)
+    {
+        SortedDictionary<(PartitionIndex Partition, int Known), (RecordBatchBuilder Builder, List<int> Places)> open = [];
+        PartitionIndex from = refused.Partition.Partition;
+        RecordBatchHeader header = new(refused.Batch.Span);
+        using (RecordBatchReader reader = RecordBatchReader.Open(refused.Batch.Span, RecordReadLimits.Default, out _))
+        {
+            int index = 0;
+            foreach (Record record in reader)
+            {
+                PartitionIndex now = !record.KeyIsNull ? topic.PartitionOf(record.Key)
+                    : header.HasMessageIds && RecordId.TryGet(record, out ReadOnlySpan<byte> id) ? topic.PartitionOf(id)
+                    : !header.ProducerId.IsNone && !header.IsTransactional ? topic.PartitionOf(header.ProducerEpoch)
+                    : from;
+                (PartitionIndex, int) partition = Array.Exists(repeats, repeat => repeat.Index == index) ? (from, refused.KnownPartitions)
+                    : now == from ? (from, topic.Partitions.Count)
+                    : EarlierPlaces.FirstOf(topic, now, header.ProducerId.IsNone ? TimeSpan.FromMilliseconds(topic.Settings.DeduplicationWindowMillis) : EarlierPlaces.ProducerWindow, UnixMillis.From(time), from);
+                if (!open.TryGetValue(partition, out (RecordBatchBuilder Builder, List<int> Places) part))
+                {
+                    open.Add(partition, part = (new RecordBatchBuilder(), []));
+                    part.Builder.Reset(lane: header.Lane, isTransactional: header.IsTransactional);
+                }
+
+                Invariant.Check(part.Builder.TryAppendCopy(record.Timestamp, record, [], [], int.MaxValue), "a part of a batch is no larger than the batch");
+                part.Places.Add(index++);
+            }
+        }
+
+        List<Part> parts = [];
+        foreach (((PartitionIndex partition, int known), (RecordBatchBuilder builder, List<int> places)) in open)
+        {
+            using (builder)
+            {
+                if (header.HasMessageIds)
+                {
+                    builder.KeepMessageIds();
+                }
+
+                parts.Add(new Part(partition, known, header.ProducerId.IsNone ? builder.Build() : builder.Build(header.ProducerId, header.ProducerEpoch, header.BaseSequence), places));
+            }
+        }
+
+        return parts;
+    }
+
+    /// <param name="Places">Of its messages in the batch that was refused.</param>
+    private sealed record Part(PartitionIndex Partition, int KnownPartitions, SharedBuffer Batch, List<int> Places);
+}

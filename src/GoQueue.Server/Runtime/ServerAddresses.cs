@@ -1,0 +1,50 @@
+using System.Net;
+using System.Text;
+using System.Text.Json;
+
+namespace GoQueue.Server.Runtime;
+
+/// <summary>What the listeners are really bound to. The peer port opens with the broker.</summary>
+internal sealed record ServerAddresses(IPEndPoint Http, IPEndPoint Grpc, IPEndPoint Metrics, IPEndPoint? Peer)
+{
+    /// <summary>Null without such a listener.</summary>
+    public IPEndPoint? Kafka { get; init; }
+
+    /// <summary>Null without a listener for the web console alone.</summary>
+    public IPEndPoint? Console { get; init; }
+
+    /// <summary>What Kestrel reports of a listener, for example <c>http://[::1]:80</c>.</summary>
+    public static IPEndPoint Parse(string address)
+    {
+        Uri uri = new(address);
+        return new IPEndPoint(IPAddress.Parse(uri.Host), uri.Port); // not its Authority, which leaves out port 80
+    }
+
+    /// <summary>The one line that tells whoever started the process where to find it.</summary>
+    public string ToReadyLine()
+    {
+        using MemoryStream line = new();
+        using (Utf8JsonWriter json = new(line))
+        {
+            json.WriteStartObject();
+            json.WriteString("event"u8, "ready"u8);
+            json.WriteString("http"u8, Http.ToString());
+            json.WriteString("grpc"u8, Grpc.ToString());
+            if (Kafka is not null)
+            {
+                json.WriteString("kafka"u8, Kafka.ToString());
+            }
+
+            json.WriteString("metrics"u8, Metrics.ToString());
+            json.WriteString("peer"u8, Peer?.ToString());
+            if (Console is not null)
+            {
+                json.WriteString("console"u8, Console.ToString());
+            }
+
+            json.WriteEndObject();
+        }
+
+        return Encoding.UTF8.GetString(line.GetBuffer(), 0, (int)line.Length);
+    }
+}

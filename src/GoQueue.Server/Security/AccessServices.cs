@@ -1,0 +1,48 @@
+using GoQueue.Server.Configuration;
+using GoQueue.Server.Runtime;
+using GoQueue.Server.Security.Audit;
+using GoQueue.Server.Security.Authentication;
+
+namespace GoQueue.Server.Security;
+
+internal static class AccessServices
+{
+    /// <summary>Who callers are and what they may do. The view of the metadata and the clock must be registered.</summary>
+    public static IServiceCollection AddAccess(this IServiceCollection services, AccessOptions options)
+    {
+        services.AddMetrics();
+        services.AddSingleton(options);
+        services.AddSingleton<AccessMetrics>();
+        services.AddSingleton<AuditLog>();
+        services.AddSingleton<FailureBrake>();
+        services.AddSingleton(static all => new CredentialCheck(
+            all.GetRequiredService<AccessOptions>(),
+            all.GetService<IssuerKeys>(),
+            all.GetRequiredService<IMetadataView>(),
+            all.GetRequiredService<TimeProvider>()));
+        services.AddSingleton(static all => new CallerAuthentication(
+            all.GetService<KeyAuthentication>(),
+            all.GetService<TokenAuthentication>(),
+            all.GetRequiredService<CredentialCheck>(),
+            all.GetRequiredService<IMetadataView>(),
+            all.GetRequiredService<TimeProvider>()));
+        services.AddSingleton<AccessGate>();
+        services.AddSingleton<AccessDoor>();
+        if (!options.IsOn)
+        {
+            return services;
+        }
+
+        services.AddSingleton(all => AdminKey.Load(options.AdminKeyFile, all.GetRequiredService<TimeProvider>()));
+        services.AddSingleton<KeyAuthentication>();
+        if (options.Tokens is { } tokens)
+        {
+            services.AddSingleton(tokens);
+            services.AddSingleton<IssuerKeys>();
+            services.AddHostedService(static all => all.GetRequiredService<IssuerKeys>());
+            services.AddSingleton<TokenAuthentication>();
+        }
+
+        return services;
+    }
+}

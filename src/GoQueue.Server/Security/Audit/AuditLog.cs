@@ -1,0 +1,205 @@
+using System.Globalization;
+using System.Text.Json;
+using System.Threading.Channels;
+using GoQueue.Metadata.Planning;
+using GoQueue.Server.Configuration;
+
+namespace GoQueue.Server.Security.Audit;
+
+/// <summary>
+/// Who did what: one JSON object a line, in a file of its own. Acts are never left out: whoever makes them waits for the file when it is behind. Refusals are counted instead when they come faster
+/// than they can be written, and many alike become one line a second.
+/// </summary>
+internal sealed class AuditLog : IAsyncDisposable
+{
+    private const int MaxPending = 1000;
+    private const int MaxAlike = 1000;
+    private static readonly TimeSpan AlikeFor = TimeSpan.FromSeconds(1);
+
+    private readonly AuditOptions options;
+    private readonly TimeProvider time;
+    private readonly ILogger log;
+    private readonly Channel<AuditEntry> entries = Channel.CreateBounded<AuditEntry>(new BoundedChannelOptions(MaxPending) { SingleReader = true });
+    private readonly Dictionary<(string, string, string), (long Since, long Count)> alike = [];
+    private readonly Lock gate = new();
+    private readonly Task writing;
+
+    public AuditLog(AccessOptions access, TimeProvider time, ILoggerFactory logging)
+    {
+        options = access.Audit;
+        this.time = time;
+        log = logging.CreateLogger("GoQueue.Server.Access.AuditLog");
+        writing = IsOn ? Task.Run(WriteAsync) : Task.CompletedTask;
+    }
+
+    public bool IsOn => options.File is not null;
+
+    /// <summary>An administrative act, with how it ended.</summary>
+    public ValueTask ActedAsync(Caller caller, string act, AuditTrail about, string result) =>
+        IsOn ? entries.Writer.WriteAsync(new AuditEntry(time.GetUtcNow(), caller, act, about.On, result, 1) { Request = about.Request, Changes = about.Changes }) : ValueTask.CompletedTask;
+
+    /// <summary>What may come many times a second, as refusals do. Costs a look-up when the same was there a moment ago.</summary>
+    public void Counted(Caller caller, string act, string on, string result)
+    {
+        if (!IsOn)
+        {
+            return;
+        }
+
+        long count = 1;
+        long now = time.GetTimestamp();
+        lock (gate)
+        {
+            if (alike.Count >= MaxAlike)
+            {
+                alike.Clear();
+            }
+
+            (string, string, string) key = (caller.User, act, on);
+            if (alike.TryGetValue(key, out (long Since, long Count) before))
+            {
+                if (time.GetElapsedTime(before.Since, now) < AlikeFor)
+                {
+                    alike[key] = (before.Since, before.Count + 1);
+                    return;
+                }
+
+                count += before.Count;
+            }
+
+            alike[key] = (now, 0);
+        }
+
+        entries.Writer.TryWrite(new AuditEntry(time.GetUtcNow(), caller, act, on.Length == 0 ? [] : [on], result, count));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        entries.Writer.TryComplete();
+        await writing;
+    }
+
+    private async Task WriteAsync()
+    {
+        while (await entries.Reader.WaitToReadAsync())
+        {
+            try
+            {
+                Rotate();
+                using FileStream file = Open();
+                while (file.Length < options.MaxBytes && entries.Reader.TryRead(out AuditEntry? entry))
+                {
+                    file.Write(LineOf(entry));
+                }
+
+                file.Flush(flushToDisk: true);
+            }
+            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+            {
+                // The node goes on: it would be worse if a full disk kept an admin from freeing it.
+                AccessLog.AuditNotWritten(log, options.File!, failure);
+                await Task.Delay(AlikeFor, time);
+                while (entries.Reader.Count > MaxPending / 2 && entries.Reader.TryRead(out _))
+                {
+                    // What waits longest goes first.
+                }
+            }
+        }
+    }
+
+    private FileStream Open()
+    {
+        FileStreamOptions mode = new() { Mode = FileMode.Append, Access = FileAccess.Write, Share = FileShare.ReadWrite | FileShare.Delete };
+        if (!OperatingSystem.IsWindows())
+        {
+            mode.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        }
+
+        return new FileStream(options.File!, mode);
+    }
+
+    /// <summary>FILE becomes FILE.1, that one FILE.2, and the oldest goes.</summary>
+    private void Rotate()
+    {
+        string path = options.File!;
+        if (new FileInfo(path) is not { Exists: true } file || file.Length < options.MaxBytes)
+        {
+            return;
+        }
+
+        for (int i = options.MaxFiles; i > 0; i--)
+        {
+            string older = i == 1 ? path : $"{path}.{(i - 1).ToString(CultureInfo.InvariantCulture)}";
+            if (File.Exists(older))
+            {
+                File.Move(older, $"{path}.{i.ToString(CultureInfo.InvariantCulture)}", overwrite: true);
+            }
+        }
+    }
+
+    /// <summary>The writer escapes whatever could end a line or begin another one.</summary>
+    private static byte[] LineOf(AuditEntry entry)
+    {
+        using MemoryStream line = new();
+        using (Utf8JsonWriter json = new(line))
+        {
+            json.WriteStartObject();
+            json.WriteString("time"u8, entry.At);
+            json.WriteString("user"u8, entry.Caller.User);
+            json.WriteString("credential"u8, entry.Caller.Credential.ToString().ToLowerInvariant());
+            json.WriteString("address"u8, entry.Caller.Address?.ToString());
+            json.WriteString("client"u8, entry.Caller.ClientId);
+            json.WriteString("act"u8, entry.Act);
+            json.WriteStartArray("on"u8);
+            foreach (string one in entry.On)
+            {
+                json.WriteStringValue(one);
+            }
+
+            json.WriteEndArray();
+            if (entry.Request.Length > 0)
+            {
+                json.WriteString("request"u8, entry.Request);
+            }
+
+            WriteChanges(json, entry.Changes);
+            json.WriteString("result"u8, entry.Result);
+            if (entry.Count > 1)
+            {
+                json.WriteNumber("count"u8, entry.Count);
+            }
+
+            json.WriteEndObject();
+        }
+
+        line.WriteByte((byte)'\n');
+        return line.ToArray();
+    }
+
+    private static void WriteChanges(Utf8JsonWriter json, IReadOnlyList<PlannedChange> changes)
+    {
+        if (changes.Count == 0)
+        {
+            return;
+        }
+
+        json.WriteStartArray("changes"u8);
+        foreach (PlannedChange change in changes)
+        {
+            json.WriteStartObject();
+            json.WriteString("what"u8, change.What);
+            json.WriteString("from"u8, change.From);
+            json.WriteString("to"u8, change.To);
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
+    }
+
+    private sealed record AuditEntry(DateTimeOffset At, Caller Caller, string Act, IReadOnlyList<string> On, string Result, long Count)
+    {
+        public string Request { get; init; } = string.Empty;
+
+        public IReadOnlyList<PlannedChange> Changes { get; init; } = [];
+    }
+}

@@ -1,0 +1,29 @@
+using System.Threading.Channels;
+using GoQueue.Core;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Commands;
+using GoQueue.Metadata.Topics;
+
+namespace GoQueue.Server.Security.Audit;
+
+/// <summary>Has elections in the audit log after which acknowledged records may be missing, on the node that decided them: no request does it, so no request is noted.</summary>
+internal sealed class ElectionAudit(AuditLog audit, NodeId self, IMetadataLog metadata)
+{
+    /// <summary>Returns at once.</summary>
+    public void Note(PartitionChange change) => _ = WriteAsync(change);
+
+    private async Task WriteAsync(PartitionChange change)
+    {
+        AuditTrail about = new();
+        about.Add($"topic {(metadata.Image.TryGetTopic(change.Partition.Topic, out TopicImage? topic) ? topic.Name : change.Partition.Topic)}");
+        about.Take($$"""{"partition":{{change.Partition.Partition.Value}},"leader":"{{change.Leader}}"}""");
+        try
+        {
+            await audit.ActedAsync(new Caller { User = self.Value, Credential = CredentialKind.Node }, "unclean election", about, "ok");
+        }
+        catch (ChannelClosedException)
+        {
+            // The node is stopping. GET /v1/admin/events has it, too.
+        }
+    }
+}

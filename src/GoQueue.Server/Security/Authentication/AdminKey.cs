@@ -1,0 +1,89 @@
+using System.Text;
+using GoQueue.Core;
+using GoQueue.Metadata.Access;
+using GoQueue.Server.Runtime;
+
+namespace GoQueue.Server.Security.Authentication;
+
+/// <summary>
+/// The first way in: a key of the role admin in a file of this node, which takes it beside those of the cluster. Whoever can read the file is trusted with the node anyway. It is made at the
+/// first start, or comes from outside, the same for all nodes.
+/// </summary>
+internal sealed class AdminKey
+{
+    /// <summary>Of the key in the data directory, when no other file is named.</summary>
+    public const string DefaultFileName = "admin.key";
+
+    /// <summary>Who it stands for in logs.</summary>
+    private const string User = "admin-key-file";
+
+    private AdminKey(AccessKey stored, string path, bool isNew)
+    {
+        Stored = stored;
+        Path = path;
+        IsNew = isNew;
+    }
+
+    public AccessKey Stored { get; }
+
+    public string Path { get; }
+
+    /// <summary>Made by this start.</summary>
+    public bool IsNew { get; }
+
+    /// <summary>Others on this machine may read it, so that they are admins too.</summary>
+    public bool IsReadByOthers { get; private init; }
+
+    /// <exception cref="StartRefusedException">The file cannot be used; says why.</exception>
+    public static AdminKey Load(string path, TimeProvider time)
+    {
+        try
+        {
+            bool isNew = !File.Exists(path) && TryWrite(path, ApiKey.Draw());
+
+            string text = File.ReadAllText(path).Trim(); // with or without a byte order mark
+            if (!ApiKey.TryParse(text, out ApiKey? key))
+            {
+                throw new StartRefusedException(
+                    ExitCodes.BadConfiguration,
+                    $"{path} (auth.admin-key-file) does not contain an API key (one line that starts with {ApiKey.Prefix}). "
+                    + "Delete the file to have a new key created at the next start.");
+            }
+
+            bool isReadByOthers = !OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & (UnixFileMode.OtherRead | UnixFileMode.OtherWrite)) != 0;
+            return new AdminKey(key!.ToStored(User, [AccessRoles.Admin], AccessKey.DefaultTenant, UnixMillis.From(time), UnixMillis.None), path, isNew) { IsReadByOthers = isReadByOthers };
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw new StartRefusedException(ExitCodes.BadConfiguration, $"{path} (auth.admin-key-file) cannot be used: {failure.Message}", failure);
+        }
+    }
+
+    /// <summary>Whole or not at all. False when another node that shares the file was first.</summary>
+    private static bool TryWrite(string path, ApiKey key)
+    {
+        string temporary = $"{path}.{key.Id}.tmp";
+        FileStreamOptions options = new() { Mode = FileMode.CreateNew, Access = FileAccess.Write };
+        if (!OperatingSystem.IsWindows())
+        {
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        }
+
+        using (FileStream file = new(temporary, options))
+        {
+            file.Write(Encoding.ASCII.GetBytes(key.Reveal() + "\n"));
+            file.Flush(flushToDisk: true);
+        }
+
+        try
+        {
+            File.Move(temporary, path, overwrite: false);
+            return true;
+        }
+        catch (IOException) when (File.Exists(path))
+        {
+            File.Delete(temporary);
+            return false;
+        }
+    }
+}

@@ -1,0 +1,90 @@
+using System.Buffers.Text;
+using System.Text.Json;
+using GoQueue.Core;
+using GoQueue.Server.Configuration;
+using Microsoft.IdentityModel.JsonWebTokens;
+using Microsoft.IdentityModel.Tokens;
+
+namespace GoQueue.Server.Security.Authentication;
+
+/// <summary>Verifies JWT bearer tokens: signature, issuer, audience and lifetime. <see cref="TokenClaims"/> reads the identity.</summary>
+internal sealed class TokenAuthentication(TokenOptions options, IssuerKeys issuer)
+{
+    /// <summary>Asymmetric only: with a shared secret, every party that verifies tokens could also issue them.</summary>
+    private static readonly string[] Algorithms = ["RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512"];
+
+    /// <summary>Later expiry times are capped, so that adding the clock skew cannot overflow.</summary>
+    private static readonly DateTime LatestExpiry = new(9000, 1, 1, 0, 0, 0, DateTimeKind.Utc);
+
+    private readonly JsonWebTokenHandler handler = new() { MapInboundClaims = false };
+
+    /// <summary>Codes: Unauthenticated, MetadataUnavailable (the signing key is unknown and the issuer is unreachable).</summary>
+    public async ValueTask<Result<Caller>> AuthenticateAsync(string token, HttpContext http)
+    {
+        TokenValidationResult result = await ValidateAsync(token);
+        if (result.Exception is SecurityTokenInvalidSignatureException)
+        {
+            // The issuer may have rolled its keys over, with a new key id or with the same one.
+            bool isCurrent = await issuer.RefreshAsync(http.RequestAborted);
+            result = await ValidateAsync(token);
+            if (!isCurrent && result.Exception is SecurityTokenSignatureKeyNotFoundException)
+            {
+                return new Error(
+                    ErrorCode.MetadataUnavailable,
+                    "the token cannot be verified because the issuer's signing keys are unavailable; retry later");
+            }
+        }
+
+        if (!result.IsValid || result.SecurityToken is not JsonWebToken verified)
+        {
+            return new Error(ErrorCode.Unauthenticated, TokenFailure.Describe(result.Exception, options));
+        }
+
+        if (!ReadIdentity(verified).TryGet(out TokenIdentity? identity, out Error error))
+        {
+            return error;
+        }
+
+        DateTimeOffset expires = new(verified.ValidTo < LatestExpiry ? verified.ValidTo : LatestExpiry, TimeSpan.Zero);
+        return Caller.Anonymous(http) with
+        {
+            User = identity.User,
+            Tenant = identity.Tenant,
+            Roles = identity.Roles,
+            Credential = CredentialKind.Token,
+            Token = new VerifiedToken(expires, SigningKeySet.ThumbprintOf(verified.SigningKey)),
+        };
+    }
+
+    private Result<TokenIdentity> ReadIdentity(JsonWebToken token)
+    {
+        try
+        {
+            return TokenClaims.Read(JsonElement.Parse(Base64Url.DecodeFromChars(token.EncodedPayload)), options);
+        }
+        catch (Exception malformed) when (malformed is JsonException or FormatException or InvalidOperationException)
+        {
+            return new Error(ErrorCode.Unauthenticated, "the claims of the token are not valid JSON");
+        }
+    }
+
+    private Task<TokenValidationResult> ValidateAsync(string token)
+    {
+        SigningKeySet keys = issuer.Current;
+        return handler.ValidateTokenAsync(token, new TokenValidationParameters
+        {
+            IssuerSigningKeys = keys.Keys,
+            ValidIssuers = [options.Issuer, keys.DiscoveredIssuer ?? options.Issuer],
+            ValidAudience = options.Audience,
+            ValidAlgorithms = Algorithms,
+            ClockSkew = options.ClockSkew,
+            RequireExpirationTime = true,
+            RequireSignedTokens = true,
+        });
+    }
+}
+
+/// <summary>What can end a token after it has been verified.</summary>
+/// <param name="Expires">The <c>exp</c> claim.</param>
+/// <param name="SigningKey">The thumbprint of the key that signed the token.</param>
+internal sealed record VerifiedToken(DateTimeOffset Expires, string SigningKey);
