@@ -1,5 +1,4 @@
 using GoQueue.Metadata.Tenants;
-using GoQueue.Server.Security.Authentication;
 
 namespace GoQueue.Server.Configuration;
 
@@ -14,7 +13,7 @@ internal static class AccessCatalog
 
     public static readonly Option<string> AdminKeyFile = File("auth.admin-key-file", InData,
         "File with an admin API key that this node accepts in addition to the cluster's keys. If the file does not exist, the node "
-        + $"creates it with a new key. {InData} means {AdminKey.DefaultFileName} in the data directory. Give all nodes the same file to "
+        + $"creates it with a new key. {InData} means {AccessOptions.DefaultAdminKeyFileName} in the data directory. Give all nodes the same file to "
         + "use the key on any node.");
 
     public static readonly Option<string> Issuer = Text("auth.jwt-issuer", ClusterTexts.None,
@@ -34,7 +33,7 @@ internal static class AccessCatalog
         "The claim that contains the user name. A token without it is rejected.");
 
     public static readonly Option<string> RolesClaim = Text(
-        "auth.jwt-roles-claim", TokenClaims.DefaultRolesClaim, "a claim name or a dotted path",
+        "auth.jwt-roles-claim", TokenOptions.DefaultRolesClaim, "a claim name or a dotted path",
         "The claim that contains the roles, such as realm_access.roles. A token without it is rejected, unless the claim is the default.");
 
     public static readonly Option<string> Roles = OptionKinds.Text(
@@ -88,7 +87,7 @@ internal static class AccessCatalog
         return new AccessOptions
         {
             IsOn = isOn,
-            AdminKeyFile = values.Get(AdminKeyFile) is var file && file != InData ? file : Path.Combine(data, AdminKey.DefaultFileName),
+            AdminKeyFile = values.Get(AdminKeyFile) is var file && file != InData ? file : Path.Combine(data, AccessOptions.DefaultAdminKeyFileName),
             AreMetricsOpen = !isOn || values.Get(OpenMetrics),
             Tokens = ClusterTexts.TextOrNone(values.Get(Issuer)) is not { } issuer ? null : new TokenOptions
             {
@@ -118,7 +117,7 @@ internal static class AccessCatalog
         Dictionary<string, string> mapping = new(StringComparer.Ordinal);
         bool isValid = ClusterTexts.IsNone(text) || text.Split(',', StringSplitOptions.TrimEntries).All(pair =>
             pair.LastIndexOf('=') is var at and > 0 && at < pair.Length - 1
-            && mapping.TryAdd(TokenClaims.Normalize(pair[..at].TrimEnd()), pair[(at + 1)..].TrimStart()));
+            && mapping.TryAdd(TokenOptions.Normalize(pair[..at].TrimEnd()), pair[(at + 1)..].TrimStart()));
         return isValid ? mapping : null;
     }
 

@@ -3,6 +3,9 @@ namespace GoQueue.Server.Configuration;
 /// <summary>Whether callers are asked who they are, and by what.</summary>
 internal sealed record AccessOptions
 {
+    /// <summary>Of the key in the data directory, when no other file is named.</summary>
+    public const string DefaultAdminKeyFileName = "admin.key";
+
     /// <summary>Off: everybody may do everything.</summary>
     public bool IsOn { get; init; }
 
@@ -32,6 +35,9 @@ internal sealed record AuditOptions
 /// <summary>Which JWT bearer tokens are taken.</summary>
 internal sealed record TokenOptions
 {
+    /// <summary>The only claim that may be absent: issuers that assign no roles do not send it, and ACLs then name users.</summary>
+    public const string DefaultRolesClaim = "roles";
+
     /// <summary>The claim <c>iss</c>, exactly.</summary>
     public required string Issuer { get; init; }
 
@@ -61,4 +67,7 @@ internal sealed record TokenOptions
 
     /// <summary>How far the clocks may be apart.</summary>
     public required TimeSpan ClockSkew { get; init; }
+
+    /// <summary>The lookup key of a claim value in a mapping. GUIDs match in any case and format; all other values match exactly.</summary>
+    public static string Normalize(string value) => Guid.TryParse(value, out Guid id) ? id.ToString() : value;
 }

@@ -8,7 +8,6 @@ using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Metadata.Quorum;
 using GoQueue.Server.Configuration.Credentials;
-using GoQueue.Server.Hosting;
 
 namespace GoQueue.Server.Configuration;
 

@@ -1,4 +1,3 @@
-using System.Reflection;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Hosting.DataDirectory;
 using GoQueue.Server.Observability;
@@ -26,7 +25,7 @@ internal static class ServerProcess
         ConfigurationOutcome configuration = ConfigurationLoader.Load(arguments, environment);
         if (configuration.CommandLine.Help || configuration.CommandLine.Version)
         {
-            await Console.Out.WriteAsync(configuration.CommandLine.Help ? HelpText.Render() : $"goqueue-server {ProductVersion}\n");
+            await Console.Out.WriteAsync(configuration.CommandLine.Help ? HelpText.Render() : $"goqueue-server {Product.Version}\n");
             return ExitCodes.Stopped;
         }
 
@@ -94,9 +93,6 @@ internal static class ServerProcess
             return refusal.ExitCode;
         }
     }
-
-    public static string ProductVersion { get; } =
-        typeof(ServerProcess).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "unknown";
 
     private static async Task<int> ServeAsync(ServerOptions options, Func<RunningBroker, RunningBroker>? wrap, ILoggerFactory logging, ILogger log)
     {

@@ -9,6 +9,7 @@ using GoQueue.Server.Api.Delayed;
 using GoQueue.Server.Api.Groups;
 using GoQueue.Server.Api.Node;
 using GoQueue.Server.Api.Plans;
+using GoQueue.Server.Api.Publishing;
 using GoQueue.Server.Api.Schedules;
 using GoQueue.Server.Api.Schemas;
 using GoQueue.Server.Api.Tenants;
@@ -87,6 +88,7 @@ internal static class ServerServices
         services.AddSingleton<RedriveRecord>();
         services.AddSingleton<RedriveService>();
         services.AddSingleton<DelayedService>();
+        services.AddSingleton<TransactionLookup>();
         services.AddSingleton<TransactionMapping>();
         services.AddSingleton<TransactionService>();
         services.AddSingleton<ScheduleService>();

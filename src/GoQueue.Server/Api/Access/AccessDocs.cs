@@ -1,5 +1,5 @@
-using GoQueue.Server.Api.Reading;
 using GoQueue.Server.Protocols.OpenApi;
+using static GoQueue.Server.Protocols.OpenApi.CommonDocs;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Access;
@@ -53,5 +53,9 @@ internal static class AccessDocs
         Body = new Takes(typeof(V1.TestRulesRequest), """{"user":"billing","roles":["producer"],"action":"consume","resource":"topic","name":"orders"}"""),
     };
 
-    private static Returns Fails(int status) => new(status, typeof(ProblemAnswer));
+    public static readonly EndpointDoc Session = new(
+        "Get the caller's identity",
+        "Returns the caller's identity and cluster permissions. For the console, it also returns the console mode.",
+        "Access",
+        [new(200, typeof(SessionAnswer), """{"node":"n1","version":"1.0.0","authentication":true,"user":"ann","admin":true,"roles":["admin"],"cluster":["describe","alter"],"console":"read"}"""), Fails(401), Fails(503)]);
 }

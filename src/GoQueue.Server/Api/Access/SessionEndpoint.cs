@@ -3,9 +3,9 @@ using System.Text.Json;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Server.Configuration;
-using GoQueue.Server.Hosting;
 using GoQueue.Server.Protocols.Rest;
 using GoQueue.Server.Protocols.Rest.Json;
+using GoQueue.Server.Runtime;
 using GoQueue.Server.Security;
 
 namespace GoQueue.Server.Api.Access;
@@ -19,7 +19,7 @@ internal sealed class SessionEndpoint(AccessGate gate, ServerOptions options)
         SessionAnswer answer = new()
         {
             Node = options.NodeId.Value,
-            Version = ServerProcess.ProductVersion,
+            Version = Product.Version,
             Authentication = gate.IsOn,
             User = caller.User.Length == 0 ? null : caller.User,
             Tenant = caller.Tenant == TenantName.Default ? null : caller.Tenant,

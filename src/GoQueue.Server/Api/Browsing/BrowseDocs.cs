@@ -1,7 +1,5 @@
-using GoQueue.Server.Api.Access;
-using GoQueue.Server.Api.Reading;
-using GoQueue.Server.Api.Topics;
 using GoQueue.Server.Protocols.OpenApi;
+using static GoQueue.Server.Protocols.OpenApi.CommonDocs;
 
 namespace GoQueue.Server.Api.Browsing;
 
@@ -63,32 +61,4 @@ internal static class BrowseDocs
             new(200, typeof(MessageStateAnswer), """{"state":"readable","logStartOffset":0,"highWatermark":42,"groups":[{"group":"billing","state":"in-work","paused":false,"consumer":"c7","attempt":3,"leaseMsLeft":12000}]}"""),
             Fails(400), Fails(404), Fails(503),
         ]);
-
-    public static readonly EndpointDoc Stats = new(
-        "Get topic statistics",
-        "Returns the size of each topic and the number of its unhealthy partitions.",
-        "Topics",
-        [
-            new(200, typeof(TopicStatsAnswer), """
-                {"topics":[{"name":"orders","id":"8d9f0b6c2f5e4f0c9a7f6f0f7c1d2e3a","createdMs":1767225600000,"partitions":3,"replicationFactor":3,"cleanupPolicy":"delete","retentionMs":604800000,
-                            "offline":0,"underMinInSync":0,"underReplicated":0,"messages":4711}],"total":1,"unmeasured":0}
-                """),
-            Fails(400), Fails(503),
-        ])
-    {
-        Parameters =
-        [
-            new("topic", "string", "Only this topic.", "orders"),
-            new("sort", "string", "Sort order: name (default), size (largest first), partitions (most first), created (newest first), busy (most messages in the last hour first) or idle (longest unused first).", "size"),
-            .. RestDocs.Pages,
-        ],
-    };
-
-    public static readonly EndpointDoc Session = new(
-        "Get the caller's identity",
-        "Returns the caller's identity and cluster permissions. For the console, it also returns the console mode.",
-        "Access",
-        [new(200, typeof(SessionAnswer), """{"node":"n1","version":"1.0.0","authentication":true,"user":"ann","admin":true,"roles":["admin"],"cluster":["describe","alter"],"console":"read"}"""), Fails(401), Fails(503)]);
-
-    private static Returns Fails(int status) => new(status, typeof(ProblemAnswer));
 }

@@ -1,5 +1,5 @@
-using GoQueue.Server.Api.Reading;
 using GoQueue.Server.Protocols.OpenApi;
+using static GoQueue.Server.Protocols.OpenApi.CommonDocs;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Cluster;
@@ -177,6 +177,4 @@ internal static class ClusterDocs
     public static readonly EndpointDoc Remove = new(
         "Remove a node",
             "Permanently removes the node from the quorum and from the brokers. Drain and stop the node first.", Tag, [new(204, null), Fails(404), Fails(412), Fails(503)]);
-
-    private static Returns Fails(int status) => new(status, typeof(ProblemAnswer));
 }

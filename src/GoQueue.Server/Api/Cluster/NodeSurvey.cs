@@ -1,8 +1,8 @@
+using Google.Protobuf;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Server.Configuration;
-using GoQueue.Server.Hosting;
-using Google.Protobuf;
+using GoQueue.Server.Runtime;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Cluster;
@@ -40,6 +40,6 @@ internal sealed class NodeSurvey(ServerOptions options)
     private V1.Broker Here()
     {
         DriveInfo disk = new(Path.GetFullPath(options.DataDirectory));
-        return new V1.Broker { Version = ServerProcess.ProductVersion, DiskFreeBytes = disk.AvailableFreeSpace, DiskBytes = disk.TotalSize };
+        return new V1.Broker { Version = Product.Version, DiskFreeBytes = disk.AvailableFreeSpace, DiskBytes = disk.TotalSize };
     }
 }

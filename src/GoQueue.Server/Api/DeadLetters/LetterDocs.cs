@@ -1,5 +1,5 @@
-using GoQueue.Server.Api.Reading;
 using GoQueue.Server.Protocols.OpenApi;
+using static GoQueue.Server.Protocols.OpenApi.CommonDocs;
 
 namespace GoQueue.Server.Api.DeadLetters;
 
@@ -25,6 +25,4 @@ internal static class LetterDocs
     {
         Parameters = [new("budgetMs", "integer", "Time budget of the scan, up to 10000. Default 3000.", "3000")],
     };
-
-    private static Returns Fails(int status) => new(status, typeof(ProblemAnswer));
 }

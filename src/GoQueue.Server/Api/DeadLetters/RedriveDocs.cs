@@ -1,5 +1,5 @@
-using GoQueue.Server.Api.Reading;
 using GoQueue.Server.Protocols.OpenApi;
+using static GoQueue.Server.Protocols.OpenApi.CommonDocs;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.DeadLetters;
@@ -40,6 +40,4 @@ internal static class RedriveDocs
     private static string Example(string state, int sent) => $$"""
         {"id":4711,"topic":"orders.dlq","state":"{{state}}","letters":214,"targets":[{"topic":"orders","letters":214}],"sent":{{sent}},"left":3,"tooOften":1,"unread":0,"rate":100,"choice":"reason: no stock","error":null,"user":"ann","plannedMs":1767225600000,"changedMs":1767225660000}
         """;
-
-    private static Returns Fails(int status) => new(status, typeof(ProblemAnswer));
 }

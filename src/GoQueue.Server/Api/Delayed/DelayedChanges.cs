@@ -4,7 +4,6 @@ using GoQueue.Core;
 using GoQueue.Metadata.Planning;
 using GoQueue.Metadata.Topics;
 using GoQueue.Server.Api.Plans;
-using GoQueue.Server.Security;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Delayed;
@@ -25,13 +24,6 @@ internal static class DelayedChanges
         V1.IPlannedRequest choice, TopicImage topic, UnixMillis deliverAt, UnixMillis now, Func<ValueTask<Result<WaitingMessage>>> find, Func<ValueTask<Error>> move) =>
         (await ActPlans.RunAsync(choice, () => LookAsync(topic, find, deliverAt <= now ? "delivered immediately" : DueAt(deliverAt)), move)).TryGet(out V1.Plan? plan, out Error error)
             ? new V1.DelayedMoveResponse { Plan = plan } : error;
-
-    /// <summary>What is done as a plan has shown it is done by people, one message at a time: it is always recorded who did.</summary>
-    public static IDelayedRequests By(this IDelayedRequests delayed, Caller caller, V1.IPlannedRequest choice) =>
-        delayed.By(new ChangeAuthor(caller.Author, choice.Plan.Length > 0));
-
-    /// <summary>For publishing: the messages name the caller as their producer while they wait.</summary>
-    public static IDelayedRequests By(this IDelayedRequests delayed, Caller caller) => delayed.By(new ChangeAuthor(caller.Author, IsAlwaysRecorded: false));
 
     private static async ValueTask<Result<IReadOnlyList<PlannedChange>>> LookAsync(TopicImage topic, Func<ValueTask<Result<WaitingMessage>>> find, string? then) => (await find()).TryGet(out WaitingMessage message, out Error gone)
         ? DueAt(message.DeliverAt) == then ? (PlannedChange[])[]

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using GoQueue.Server.Api.Reading;
 using GoQueue.Server.Protocols.OpenApi;
+using static GoQueue.Server.Protocols.OpenApi.CommonDocs;
 
 namespace GoQueue.Server.Api.Delayed;
 
@@ -68,8 +69,6 @@ internal static class DelayedDocs
     {
         Parameters = [new("topic", "string", "Only this topic.", "orders")],
     };
-
-    private static Returns Fails(int status) => new(status, typeof(ProblemAnswer));
 }
 
 /// <summary>Delayed messages of a topic.</summary>

@@ -4,6 +4,7 @@ using GoQueue.Broker.Requests.Delayed;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Topics;
+using GoQueue.Server.Api.Publishing;
 using GoQueue.Server.Api.Publishing.Rest;
 using GoQueue.Server.Api.Reading.Rest;
 using GoQueue.Server.Protocols.Rest;

@@ -8,9 +8,9 @@ using GoQueue.Core.Records;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
+using GoQueue.Server.Api.Publishing;
 using GoQueue.Server.Api.Publishing.Rest;
 using GoQueue.Server.Api.Reading;
-using GoQueue.Server.Api.Transactions;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Protocols.Grpc;
 using GoQueue.Server.Protocols.Routing;
@@ -23,7 +23,7 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Api.Delayed;
 
 /// <summary><c>goqueue.v1.Delayed</c> over gRPC. Each call translates and asks the broker.</summary>
-internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, GrpcLimits limits, TimeProvider time, TransactionMapping transactions, QuotaGate quotas) : V1.Delayed.DelayedBase
+internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, GrpcLimits limits, TimeProvider time, TransactionLookup transactions, QuotaGate quotas) : V1.Delayed.DelayedBase
 {
     private const int MaxListed = 10_000;
 

@@ -1,6 +1,5 @@
-using GoQueue.Server.Api.Reading;
-using GoQueue.Server.Api.Topics;
 using GoQueue.Server.Protocols.OpenApi;
+using static GoQueue.Server.Protocols.OpenApi.CommonDocs;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Groups;
@@ -78,7 +77,7 @@ internal static class GroupDocs
     public static readonly EndpointDoc List = new(
         "List groups", "Returns the groups in ordinal order of their names.", Groups, [new(200, typeof(V1.GroupsListResponse), """{"groups":[{"group":"billing","type":"exclusive","state":"stable","memberCount":2}],"nextPageToken":null,"total":1}"""), Fails(400), Fails(503)])
     {
-        Parameters = RestDocs.Pages,
+        Parameters = Pages,
     };
 
     public static readonly EndpointDoc Describe = new(
@@ -151,6 +150,4 @@ internal static class GroupDocs
     {
         Body = new Takes(body, example),
     };
-
-    private static Returns Fails(int status) => new(status, typeof(ProblemAnswer));
 }

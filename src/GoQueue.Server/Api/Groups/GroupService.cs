@@ -3,7 +3,7 @@ using GoQueue.Broker.Requests.Groups;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Groups;
-using GoQueue.Server.Api.Transactions;
+using GoQueue.Server.Api.Publishing;
 using GoQueue.Server.Protocols.Grpc;
 using GoQueue.Server.Protocols.Rest;
 using GoQueue.Server.Runtime;
@@ -14,7 +14,7 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Api.Groups;
 
 /// <summary><c>goqueue.v1.Groups</c> over gRPC: members, positions and administration. Each call translates and asks the broker once.</summary>
-internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing leasing, GroupMapping mapping, GroupDeletion deletion, TransactionMapping transactions, AccessGate access) : V1.Groups.GroupsBase
+internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing leasing, GroupMapping mapping, GroupDeletion deletion, TransactionLookup transactions, AccessGate access) : V1.Groups.GroupsBase
 {
     [Needs(AccessActions.Consume, ResourceKind.Group)]
     [Needs(AccessActions.Consume, ResourceKind.Topic, "topics")]

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using GoQueue.Server.Api.Publishing;
 using GoQueue.Server.Api.Reading;
 
 namespace GoQueue.Server.Api.Groups;

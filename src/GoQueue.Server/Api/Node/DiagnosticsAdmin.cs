@@ -3,9 +3,9 @@ using System.Runtime.InteropServices;
 using System.Text;
 using GoQueue.Core;
 using GoQueue.Server.Configuration;
-using GoQueue.Server.Hosting;
 using GoQueue.Server.Observability;
 using GoQueue.Server.Observability.Metrics;
+using GoQueue.Server.Runtime;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Node;
@@ -27,7 +27,7 @@ internal sealed class DiagnosticsAdmin(ServerOptions options, MetricCollector me
         V1.GetDiagnosticsResponse response = new()
         {
             Node = options.NodeId.Value,
-            Version = ServerProcess.ProductVersion,
+            Version = Product.Version,
             Runtime = RuntimeInformation.FrameworkDescription,
             System = $"{RuntimeInformation.OSDescription} {RuntimeInformation.ProcessArchitecture}",
             Processors = Environment.ProcessorCount,

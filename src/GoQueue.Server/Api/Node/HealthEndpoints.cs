@@ -1,9 +1,7 @@
 using GoQueue.Broker.Requests;
 using GoQueue.Metadata.Quorum;
-using GoQueue.Server.Api.Reading;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Configuration.Credentials;
-using GoQueue.Server.Hosting;
 using GoQueue.Server.Peers.Formation;
 using GoQueue.Server.Protocols.OpenApi;
 using GoQueue.Server.Protocols.Rest;
@@ -96,7 +94,7 @@ internal static class HealthEndpoints
     private static IndexAnswer IndexOf(ServerOptions options) => new()
     {
         Name = "GoQueue.Raft",
-        Version = ServerProcess.ProductVersion,
+        Version = Product.Version,
         NodeId = options.NodeId.Value,
         Links = new Dictionary<string, string>(StringComparer.Ordinal)
         {

@@ -1,6 +1,6 @@
 using GoQueue.Server.Api.Access;
-using GoQueue.Server.Api.Reading;
 using GoQueue.Server.Protocols.OpenApi;
+using static GoQueue.Server.Protocols.OpenApi.CommonDocs;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Node;
@@ -81,6 +81,4 @@ internal static class NodeDocs
     {
         Parameters = [new("logLines", "integer", "Maximum log lines, up to 2000. Default 2000.", "200")],
     };
-
-    private static Returns Fails(int status) => new(status, typeof(ProblemAnswer));
 }

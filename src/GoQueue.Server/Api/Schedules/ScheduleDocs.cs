@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using System.Text.Json;
-using GoQueue.Server.Api.Reading;
 using GoQueue.Server.Protocols.OpenApi;
+using static GoQueue.Server.Protocols.OpenApi.CommonDocs;
 
 namespace GoQueue.Server.Api.Schedules;
 
@@ -59,8 +59,6 @@ internal static class ScheduleDocs
             Count,
         ],
     };
-
-    private static Returns Fails(int status) => new(status, typeof(ProblemAnswer));
 }
 
 /// <summary>A recurring schedule.</summary>

@@ -3,7 +3,6 @@ using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Topics;
-using GoQueue.Server.Api.Delayed;
 using GoQueue.Server.Api.Publishing.Rest;
 using GoQueue.Server.Api.Reading;
 using GoQueue.Server.Protocols.Grpc;

@@ -1,5 +1,5 @@
-using GoQueue.Server.Api.Reading;
 using GoQueue.Server.Protocols.OpenApi;
+using static GoQueue.Server.Protocols.OpenApi.CommonDocs;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Tenants;
@@ -32,6 +32,4 @@ internal static class TenantDocs
     };
 
     public static readonly EndpointDoc ListQuotas = new("List quotas", "Returns the quotas of tenants, users and clients, with their current usage.", Tag, [new(200, typeof(V1.TenantsListQuotasResponse), $$"""{"quotas":[{{Limits}}]}"""), Fails(403)]);
-
-    private static Returns Fails(int status) => new(status, typeof(ProblemAnswer));
 }

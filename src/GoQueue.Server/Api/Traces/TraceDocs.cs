@@ -1,6 +1,6 @@
 using GoQueue.Broker.Requests.Tracing;
-using GoQueue.Server.Api.Reading;
 using GoQueue.Server.Protocols.OpenApi;
+using static GoQueue.Server.Protocols.OpenApi.CommonDocs;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Traces;
@@ -57,6 +57,4 @@ internal static class TraceDocs
     public static readonly EndpointDoc Stats = new(
         "Get tracing statistics", "Returns the trace events that each node has recorded and dropped since it started.", Traces,
         [new(200, typeof(V1.TracesDescribeResponse), """{"nodes":[{"node":"n1","isKnown":true,"bytes":81920,"maxBytes":134217728,"recorded":412,"dropped":0,"oldestMs":1767225600000}]}"""), Fails(503)]);
-
-    private static Returns Fails(int status) => new(status, typeof(ProblemAnswer));
 }

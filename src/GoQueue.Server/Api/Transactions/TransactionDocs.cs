@@ -1,7 +1,8 @@
 using System.ComponentModel;
 using GoQueue.Server.Api.Groups;
-using GoQueue.Server.Api.Reading;
+using GoQueue.Server.Api.Publishing;
 using GoQueue.Server.Protocols.OpenApi;
+using static GoQueue.Server.Protocols.OpenApi.CommonDocs;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Transactions;
@@ -124,8 +125,6 @@ internal static class TransactionDocs
     {
         Body = new Takes(typeof(TransactionBody), $$"""{{{Named}}}"""),
     };
-
-    private static Returns Fails(int status) => new(status, typeof(ProblemAnswer));
 }
 
 /// <summary>Body of POST /v1/transactions/publish, for the description: it is read without such an object.</summary>

@@ -5,10 +5,8 @@ using GoQueue.Metadata.Planning;
 using GoQueue.Metadata.Topics;
 using GoQueue.Metadata.Transactions;
 using GoQueue.Server.Api.Plans;
-using GoQueue.Server.Protocols.Grpc;
 using GoQueue.Server.Runtime;
 using GoQueue.Server.Security;
-using Grpc.Core;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Transactions;
@@ -18,20 +16,6 @@ internal sealed class TransactionMapping(BrokerPorts broker, AccessGate access, 
 {
     /// <summary>Partitions of one transaction whose leaders are asked for a description; of more, the first.</summary>
     private const int MaxAsked = 100;
-
-    /// <summary>Null for a call outside of transactions.</summary>
-    /// <exception cref="RpcException">There is no such transaction, or it is over.</exception>
-    public async ValueTask<ProducerIdentity?> EnterAsync(V1.Transaction? named, CancellationToken cancellationToken)
-    {
-        if (named is null)
-        {
-            return null;
-        }
-
-        TransactionReference transaction = ToReference(named);
-        (await broker.Transactions.CheckAsync(transaction, cancellationToken)).OrRefuse();
-        return transaction.Producer;
-    }
 
     /// <summary>
     /// A heartbeat starts the session timeout of an open transaction, so it requires the right to use the producer's transactional id.
@@ -59,10 +43,6 @@ internal sealed class TransactionMapping(BrokerPorts broker, AccessGate access, 
             { } error => error,
         };
     }
-
-    public static TransactionReference ToReference(V1.Transaction? named) => named is null
-        ? throw Refusal.Of(ErrorCode.InvalidArgument, "the call specifies no transaction; begin one first")
-        : new TransactionReference(named.TransactionalId, new ProducerIdentity(new ProducerId(named.ProducerId), (short)Math.Clamp(named.Epoch, -1, short.MaxValue)));
 
     public static V1.Transaction ToWire(string transactionalId, in ProducerIdentity producer) =>
         new() { TransactionalId = transactionalId, ProducerId = producer.Id.Value, Epoch = producer.Epoch };

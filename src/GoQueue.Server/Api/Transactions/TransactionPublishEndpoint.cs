@@ -5,7 +5,7 @@ using GoQueue.Broker.Requests.Transactions;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Topics;
-using GoQueue.Server.Api.Delayed;
+using GoQueue.Server.Api.Publishing;
 using GoQueue.Server.Api.Publishing.Rest;
 using GoQueue.Server.Protocols.Rest;
 using GoQueue.Server.Protocols.Rest.Json;

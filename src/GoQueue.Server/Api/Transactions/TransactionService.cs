@@ -4,6 +4,7 @@ using GoQueue.Core;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Transactions;
 using GoQueue.Server.Api.Groups;
+using GoQueue.Server.Api.Publishing;
 using GoQueue.Server.Protocols.Grpc;
 using GoQueue.Server.Runtime;
 using GoQueue.Server.Security;
@@ -28,18 +29,18 @@ internal sealed class TransactionService(BrokerPorts broker, TransactionMapping 
 
     [Needs(AccessActions.Publish, ResourceKind.Transaction, "transaction.transactionalId")]
     public override async Task<V1.TransactionsCommitResponse> Commit(V1.TransactionsCommitRequest request, ServerCallContext context) =>
-        new() { Next = await EndAsync(TransactionMapping.ToReference(request.Transaction) with { GoesOn = request.GoesOn }, isCommit: true, context) };
+        new() { Next = await EndAsync(TransactionLookup.ToReference(request.Transaction) with { GoesOn = request.GoesOn }, isCommit: true, context) };
 
     [Needs(AccessActions.Publish, ResourceKind.Transaction, "transaction.transactionalId")]
     public override async Task<V1.TransactionsAbortResponse> Abort(V1.TransactionsAbortRequest request, ServerCallContext context) =>
-        new() { Next = await EndAsync(TransactionMapping.ToReference(request.Transaction) with { GoesOn = request.GoesOn }, isCommit: false, context) };
+        new() { Next = await EndAsync(TransactionLookup.ToReference(request.Transaction) with { GoesOn = request.GoesOn }, isCommit: false, context) };
 
     [Needs(AccessActions.Publish, ResourceKind.Transaction, "transaction.transactionalId")]
     [Needs(AccessActions.Publish, ResourceKind.Topic, "partitions.topic")]
     public override async Task<V1.TransactionsAddPartitionsResponse> AddPartitions(V1.TransactionsAddPartitionsRequest request, ServerCallContext context)
     {
         TopicPartition[] named = [.. request.Partitions.Select(one => partitions.Find(one.Topic, one.Partition).OrRefuse())];
-        (await broker.Transactions.RegisterAsync(TransactionMapping.ToReference(request.Transaction), named, context.CancellationToken)).OrRefuse();
+        (await broker.Transactions.RegisterAsync(TransactionLookup.ToReference(request.Transaction), named, context.CancellationToken)).OrRefuse();
         return new V1.TransactionsAddPartitionsResponse();
     }
 

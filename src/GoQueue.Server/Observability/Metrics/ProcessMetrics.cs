@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using GoQueue.Server.Hosting;
+using GoQueue.Server.Runtime;
 using Prometheus;
 
 namespace GoQueue.Server.Observability.Metrics;
@@ -11,7 +11,7 @@ internal static class ProcessMetrics
     {
         MetricFactory values = collector.Values;
         List<Action<Process>> reads = [];
-        values.CreateGauge("goqueue_build_info", "Version and node id; always 1.", "version", "node").WithLabels(ServerProcess.ProductVersion, nodeId).Set(1);
+        values.CreateGauge("goqueue_build_info", "Version and node id; always 1.", "version", "node").WithLabels(Product.Version, nodeId).Set(1);
         Counted("process_cpu_seconds_total", "User and system time of the process.", static process => process.TotalProcessorTime.TotalSeconds);
         Gauged("process_resident_memory_bytes", "Physical memory of the process.", static process => process.WorkingSet64);
         Gauged("process_virtual_memory_bytes", "Virtual memory of the process.", static process => process.VirtualMemorySize64);

@@ -1,5 +1,4 @@
 using System.Reflection;
-using GoQueue.Server.Api.Reading;
 using GoQueue.Server.Protocols.Rest;
 using V1 = GoQueue.Contracts.V1;
 

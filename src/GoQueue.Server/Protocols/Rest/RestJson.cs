@@ -7,10 +7,12 @@ using GoQueue.Server.Api.DeadLetters;
 using GoQueue.Server.Api.Delayed;
 using GoQueue.Server.Api.Groups;
 using GoQueue.Server.Api.Node;
+using GoQueue.Server.Api.Publishing;
 using GoQueue.Server.Api.Reading;
 using GoQueue.Server.Api.Schedules;
 using GoQueue.Server.Api.Topics;
 using GoQueue.Server.Api.Transactions;
+using GoQueue.Server.Protocols.OpenApi;
 
 namespace GoQueue.Server.Protocols.Rest;
 

@@ -11,9 +11,6 @@ namespace GoQueue.Server.Security.Authentication;
 /// </summary>
 internal sealed class AdminKey
 {
-    /// <summary>Of the key in the data directory, when no other file is named.</summary>
-    public const string DefaultFileName = "admin.key";
-
     /// <summary>Who it stands for in logs.</summary>
     private const string User = "admin-key-file";
 

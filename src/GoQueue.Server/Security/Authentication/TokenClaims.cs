@@ -11,9 +11,6 @@ namespace GoQueue.Server.Security.Authentication;
 /// </summary>
 internal static class TokenClaims
 {
-    /// <summary>The only claim that may be absent: issuers that assign no roles do not send it, and ACLs then name users.</summary>
-    public const string DefaultRolesClaim = "roles";
-
     /// <summary>Code: Unauthenticated.</summary>
     public static Result<TokenIdentity> Read(JsonElement claims, TokenOptions options)
     {
@@ -27,9 +24,6 @@ internal static class TokenClaims
             ? new TokenIdentity(user, tenant, roles)
             : error;
     }
-
-    /// <summary>The lookup key of a claim value in a mapping. GUIDs match in any case and format; all other values match exactly.</summary>
-    public static string Normalize(string value) => Guid.TryParse(value, out Guid id) ? id.ToString() : value;
 
     private static Result<string> ReadTenant(JsonElement claims, TokenOptions options)
     {
@@ -46,7 +40,7 @@ internal static class TokenClaims
 
         string[] tenants = options.Tenants.Count == 0
             ? values
-            : [.. values.Select(value => options.Tenants.GetValueOrDefault(Normalize(value))).OfType<string>().Distinct()];
+            : [.. values.Select(value => options.Tenants.GetValueOrDefault(TokenOptions.Normalize(value))).OfType<string>().Distinct()];
         return tenants switch
         {
             [] => Rejected(claim, Option, "has no value that auth.jwt-tenants maps to a tenant"),
@@ -61,7 +55,7 @@ internal static class TokenClaims
         JsonElement claim = Find(claims, options.RolesClaim);
         string[]? roles = (claim.ValueKind, options.RolesClaim) switch
         {
-            (JsonValueKind.Undefined or JsonValueKind.Null, DefaultRolesClaim) => [],
+            (JsonValueKind.Undefined or JsonValueKind.Null, TokenOptions.DefaultRolesClaim) => [],
 
             // OAuth defines a scope as a space-separated list (RFC 8693). In any other claim, a space is part of the name.
             (JsonValueKind.String, "scope" or "scp") => claim.GetString()!.Split(' ', StringSplitOptions.RemoveEmptyEntries),
@@ -69,7 +63,7 @@ internal static class TokenClaims
         };
         return roles is null
             ? Rejected(options.RolesClaim, "auth.jwt-roles-claim", "is missing or is not a role name or an array of role names")
-            : Array.ConvertAll(roles, role => options.Roles.GetValueOrDefault(Normalize(role), role));
+            : Array.ConvertAll(roles, role => options.Roles.GetValueOrDefault(TokenOptions.Normalize(role), role));
     }
 
     /// <summary>

@@ -5,7 +5,6 @@ using GoQueue.Broker.Requests.Delayed;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Topics;
-using GoQueue.Server.Api.Delayed;
 using GoQueue.Server.Protocols.Rest;
 using GoQueue.Server.Protocols.Routing;
 using GoQueue.Server.Runtime;

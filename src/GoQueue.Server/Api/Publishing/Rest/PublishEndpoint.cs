@@ -1,10 +1,10 @@
 using System.Text.Json;
 using GoQueue.Broker.Requests;
 using GoQueue.Broker.Requests.Delayed;
+using GoQueue.Broker.Requests.Groups;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Topics;
-using GoQueue.Server.Api.Delayed;
 using GoQueue.Server.Protocols.Rest;
 using GoQueue.Server.Protocols.Rest.Json;
 using GoQueue.Server.Protocols.Routing;

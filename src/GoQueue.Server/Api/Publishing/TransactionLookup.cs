@@ -1,0 +1,31 @@
+using GoQueue.Broker.Requests;
+using GoQueue.Broker.Requests.Transactions;
+using GoQueue.Core;
+using GoQueue.Server.Protocols.Grpc;
+using GoQueue.Server.Runtime;
+using Grpc.Core;
+using V1 = GoQueue.Contracts.V1;
+
+namespace GoQueue.Server.Api.Publishing;
+
+/// <summary>Resolves the transaction that a write names.</summary>
+internal sealed class TransactionLookup(BrokerPorts broker)
+{
+    /// <summary>Null for a call outside of transactions.</summary>
+    /// <exception cref="RpcException">There is no such transaction, or it is over.</exception>
+    public async ValueTask<ProducerIdentity?> EnterAsync(V1.Transaction? named, CancellationToken cancellationToken)
+    {
+        if (named is null)
+        {
+            return null;
+        }
+
+        TransactionReference transaction = ToReference(named);
+        (await broker.Transactions.CheckAsync(transaction, cancellationToken)).OrRefuse();
+        return transaction.Producer;
+    }
+
+    public static TransactionReference ToReference(V1.Transaction? named) => named is null
+        ? throw Refusal.Of(ErrorCode.InvalidArgument, "the call specifies no transaction; begin one first")
+        : new TransactionReference(named.TransactionalId, new ProducerIdentity(new ProducerId(named.ProducerId), (short)Math.Clamp(named.Epoch, -1, short.MaxValue)));
+}
