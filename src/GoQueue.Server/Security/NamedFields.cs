@@ -2,7 +2,6 @@ using System.Collections;
 using System.Collections.Concurrent;
 using System.Collections.Frozen;
 using System.Reflection;
-using GoQueue.Server.Api.Topics;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Security;
@@ -18,7 +17,6 @@ internal static class NamedFields
     private static readonly FrozenSet<Type> Topics =
     [
         typeof(V1.Topic), typeof(V1.CreateTopicRequest), typeof(V1.GetTopicRequest), typeof(V1.AlterTopicRequest), typeof(V1.DeleteTopicRequest), typeof(V1.AddPartitionsRequest), typeof(V1.DeletedTopic), typeof(V1.TopicDeletion),
-        typeof(CreateTopicBody), typeof(TopicAnswer),
     ];
 
     private static readonly ConcurrentDictionary<Type, Fields> Known = new();
@@ -84,7 +82,7 @@ internal static class NamedFields
     private static Fields Find(Type type)
     {
         PropertyInfo[] all = type.GetProperties(BindingFlags.Public | BindingFlags.Instance);
-        PropertyInfo[] named = Array.FindAll(all, property => IsName(property.Name) || (property.Name == nameof(V1.Topic.Name) && Topics.Contains(type)));
+        PropertyInfo[] named = Array.FindAll(all, property => IsName(property.Name) || (property.Name == nameof(V1.Topic.Name) && IsTopic(type)));
         return new Fields(
             Array.FindAll(named, static property => property.PropertyType == typeof(string)),
             Array.FindAll(named, static property => ItemOf(property.PropertyType) == typeof(string)),
@@ -100,9 +98,11 @@ internal static class NamedFields
             return false;
         }
 
-        return Topics.Contains(type) || type.GetProperties(BindingFlags.Public | BindingFlags.Instance)
+        return IsTopic(type) || type.GetProperties(BindingFlags.Public | BindingFlags.Instance)
             .Any(property => (IsName(property.Name) && (ItemOf(property.PropertyType) ?? property.PropertyType) == typeof(string)) || HasNames(property.PropertyType, seen));
     }
+
+    private static bool IsTopic(Type type) => Topics.Contains(type) || type.IsDefined(typeof(NamesTopicAttribute), inherit: false);
 
     private static Type? ItemOf(Type type) => type != typeof(string) && type.IsAssignableTo(typeof(IEnumerable)) && type.IsGenericType ? type.GetGenericArguments()[0] : null;
 

@@ -29,7 +29,7 @@ internal sealed class SessionEndpoint(AccessGate gate, ServerOptions options)
             Console = EnumText.Of(options.Console.Mode),
         };
         context.Response.Headers.CacheControl = "no-store";
-        return JsonReply.SendAsync(context, StatusCodes.Status200OK, answer, static (json, in given) => JsonSerializer.Serialize(json, given, RestJson.Strict.SessionAnswer));
+        return JsonReply.SendAsync(context, StatusCodes.Status200OK, answer, static (json, in given) => JsonSerializer.Serialize(json, given, AccessJson.Strict.SessionAnswer));
     }
 }
 

@@ -67,7 +67,7 @@ internal sealed class DecodedEndpoint(RestContext rest, BrokerPorts broker)
         context.Response.Headers.CacheControl = "no-store";
         int end = json.Length <= limit ? json.Length : char.IsHighSurrogate(json[limit - 1]) ? limit - 1 : limit;
         DecodedAnswer answer = new() { SchemaId = schema.Id, SchemaType = schema.Type.ToString().ToUpperInvariant(), Json = json[..end], Truncated = end < json.Length };
-        await JsonReply.SendAsync(context, StatusCodes.Status200OK, answer, static (writer, in given) => JsonSerializer.Serialize(writer, given, RestJson.Strict.DecodedAnswer));
+        await JsonReply.SendAsync(context, StatusCodes.Status200OK, answer, static (writer, in given) => JsonSerializer.Serialize(writer, given, BrowseJson.Strict.DecodedAnswer));
     }
 
     /// <summary>The publisher chooses the schema id of a message, so only schemas of the topic's tenant are used for decoding.</summary>

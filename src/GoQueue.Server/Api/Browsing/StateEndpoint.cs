@@ -44,7 +44,7 @@ internal sealed class StateEndpoint(RestContext rest, BrokerPorts broker)
 
         MessageStateAnswer answer = state with { Groups = await GroupsAsync(context, target.Partition, new Offset(number)) };
         context.Response.Headers.CacheControl = "no-store";
-        await JsonReply.SendAsync(context, StatusCodes.Status200OK, answer, static (json, in given) => JsonSerializer.Serialize(json, given, RestJson.Strict.MessageStateAnswer));
+        await JsonReply.SendAsync(context, StatusCodes.Status200OK, answer, static (json, in given) => JsonSerializer.Serialize(json, given, BrowseJson.Strict.MessageStateAnswer));
     }
 
     private async ValueTask<Result<MessageStateAnswer>> LookAsync(TopicPartition partition, Offset offset, CancellationToken cancellationToken)

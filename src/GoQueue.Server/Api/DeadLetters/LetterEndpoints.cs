@@ -34,7 +34,7 @@ internal sealed class LetterEndpoints(RestContext rest, BrokerPorts broker)
                 topics[i] = new LetterTopic { Topic = context.Shown(all[i].Name), Letters = places.Sum(static place => place.Lag), OldestMs = oldest == 0 ? null : rest.Now.Value - oldest };
             }
         });
-        await AnswerAsync(context, new LetterListAnswer { Topics = [.. topics.OfType<LetterTopic>()] }, RestJson.Strict.LetterListAnswer);
+        await AnswerAsync(context, new LetterListAnswer { Topics = [.. topics.OfType<LetterTopic>()] }, DeadLetterJson.Strict.LetterListAnswer);
     }
 
     /// <summary>Reads through the letters that are not done, as long as it may.</summary>
@@ -69,7 +69,7 @@ internal sealed class LetterEndpoints(RestContext rest, BrokerPorts broker)
             Reasons = [.. reasons.Values.OrderByDescending(static reason => reason.Letters).Select(reason => reason with { Group = context.Shown(reason.Group), Source = reason.Source is { } source ? context.Shown(source) : null })],
             Ends = read.Ends,
             Left = read.Unread,
-        }, RestJson.Strict.LetterReasonsAnswer);
+        }, DeadLetterJson.Strict.LetterReasonsAnswer);
     }
 
     private static void Count(in Record letter, PartitionIndex partition, Dictionary<(string, string, string?), LetterReason> reasons)

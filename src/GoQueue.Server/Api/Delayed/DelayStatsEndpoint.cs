@@ -43,7 +43,7 @@ internal sealed class DelayStatsEndpoint(RestContext rest, BrokerPorts broker)
             }
         }
 
-        await JsonReply.SendAsync(context, StatusCodes.Status200OK, new DelayStatsAnswer { Topics = topics }, static (json, in answer) => JsonSerializer.Serialize(json, answer, RestJson.Strict.DelayStatsAnswer));
+        await JsonReply.SendAsync(context, StatusCodes.Status200OK, new DelayStatsAnswer { Topics = topics }, static (json, in answer) => JsonSerializer.Serialize(json, answer, DelayedJson.Strict.DelayStatsAnswer));
     }
 }
 

@@ -90,7 +90,7 @@ internal sealed class DelayedEndpoints(RestContext rest, BrokerPorts broker)
 
     public async Task MoveAsync(HttpContext context)
     {
-        if (await rest.ReadAsync(context, RestJson.Strict.MoveDelayedBody) is not { } body)
+        if (await rest.ReadAsync(context, DelayedJson.Strict.MoveDelayedBody) is not { } body)
         {
             return;
         }

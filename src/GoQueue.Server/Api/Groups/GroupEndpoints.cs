@@ -13,7 +13,7 @@ internal sealed class GroupEndpoints(RestContext rest, BrokerPorts broker, Group
 {
     public async Task JoinAsync(HttpContext context)
     {
-        if (await rest.ReadAsync(context, RestJson.Strict.JoinBody) is not { } body)
+        if (await rest.ReadAsync(context, GroupJson.Strict.JoinBody) is not { } body)
         {
             return;
         }
@@ -44,7 +44,7 @@ internal sealed class GroupEndpoints(RestContext rest, BrokerPorts broker, Group
 
     public async Task HeartbeatAsync(HttpContext context)
     {
-        if (await rest.ReadAsync(context, RestJson.Strict.HeartbeatBody) is { } body)
+        if (await rest.ReadAsync(context, GroupJson.Strict.HeartbeatBody) is { } body)
         {
             IReadOnlyList<TopicPartition>? owned = body.Owned is null ? null : mapping.Existing(body.Owned.Select(static one => (one.Topic, one.Partition)));
             HeartbeatRequest request = new(RestContext.GroupOf(context), body.Member, body.Epoch, owned) { MaxWait = TimeSpan.FromMilliseconds(body.WaitMs ?? 0) };
@@ -55,7 +55,7 @@ internal sealed class GroupEndpoints(RestContext rest, BrokerPorts broker, Group
 
     public async Task LeaveAsync(HttpContext context)
     {
-        if (await rest.ReadAsync(context, RestJson.Strict.LeaveBody) is { } body)
+        if (await rest.ReadAsync(context, GroupJson.Strict.LeaveBody) is { } body)
         {
             await AnswerAsync(context, await broker.Groups.LeaveAsync(RestContext.GroupOf(context), body.Member, context.RequestAborted));
         }
@@ -63,7 +63,7 @@ internal sealed class GroupEndpoints(RestContext rest, BrokerPorts broker, Group
 
     public async Task CommitAsync(HttpContext context)
     {
-        if (await rest.ReadAsync(context, RestJson.Strict.CommitBody) is not { } body)
+        if (await rest.ReadAsync(context, GroupJson.Strict.CommitBody) is not { } body)
         {
             return;
         }
@@ -115,7 +115,7 @@ internal sealed class GroupEndpoints(RestContext rest, BrokerPorts broker, Group
 
     public async Task ResetOffsetsAsync(HttpContext context)
     {
-        if (await rest.ReadAsync(context, RestJson.Strict.ResetOffsetsBody) is not { } body)
+        if (await rest.ReadAsync(context, GroupJson.Strict.ResetOffsetsBody) is not { } body)
         {
             return;
         }
@@ -137,7 +137,7 @@ internal sealed class GroupEndpoints(RestContext rest, BrokerPorts broker, Group
 
     public async Task PauseAsync(HttpContext context)
     {
-        if (await rest.ReadAsync(context, RestJson.Strict.PauseBody) is { } body)
+        if (await rest.ReadAsync(context, GroupJson.Strict.PauseBody) is { } body)
         {
             await PlannedCall.AnswerAsync(context, new V1.GroupsPauseRequest { Group = RestContext.GroupOf(context), Resume = body.Resume is true }, (request, gone) => GroupPause.ChangeAsync(broker, request, gone));
         }

@@ -47,7 +47,7 @@ internal sealed class LeasesEndpoint(RestContext rest, BrokerPorts broker)
         }
 
         context.Response.Headers.CacheControl = "no-store";
-        await JsonReply.SendAsync(context, StatusCodes.Status200OK, new LeasesAnswer { Leases = leases }, static (json, in answer) => JsonSerializer.Serialize(json, answer, RestJson.Strict.LeasesAnswer));
+        await JsonReply.SendAsync(context, StatusCodes.Status200OK, new LeasesAnswer { Leases = leases }, static (json, in answer) => JsonSerializer.Serialize(json, answer, GroupJson.Strict.LeasesAnswer));
     }
 }
 

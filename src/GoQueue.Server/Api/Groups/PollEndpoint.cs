@@ -19,7 +19,7 @@ internal sealed class PollEndpoint(RestContext rest, MessageLeasing leasing, Lon
 
     public async Task HandleAsync(HttpContext context)
     {
-        if (await rest.ReadAsync(context, RestJson.Strict.PollBody) is not { } body)
+        if (await rest.ReadAsync(context, GroupJson.Strict.PollBody) is not { } body)
         {
             return;
         }

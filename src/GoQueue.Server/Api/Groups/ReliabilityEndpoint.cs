@@ -1,6 +1,5 @@
 using System.ComponentModel;
 using System.Text.Json;
-using GoQueue.Broker.Requests;
 using GoQueue.Broker.Requests.Groups;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
@@ -50,7 +49,7 @@ internal sealed class ReliabilityEndpoint(RestContext rest, BrokerPorts broker)
         }
 
         await JsonReply.SendAsync(
-            context, StatusCodes.Status200OK, new ReliabilityAnswer { Topics = topics }, static (json, in answer) => JsonSerializer.Serialize(json, answer, RestJson.Strict.ReliabilityAnswer));
+            context, StatusCodes.Status200OK, new ReliabilityAnswer { Topics = topics }, static (json, in answer) => JsonSerializer.Serialize(json, answer, GroupJson.Strict.ReliabilityAnswer));
     }
 
     /// <summary>Letters that were not sent again; what cannot be reached now is not counted.</summary>

@@ -14,11 +14,11 @@ namespace GoQueue.Server.Api.Groups;
 internal sealed class SettleEndpoints(RestContext rest, MessageLeasing leasing)
 {
     public Task AckAsync(HttpContext context) =>
-        SettleAsync(context, RestJson.Strict.AckBody, static (group, body, receipts) => new SettleRequest(group, Settlement.Acknowledge, receipts));
+        SettleAsync(context, GroupJson.Strict.AckBody, static (group, body, receipts) => new SettleRequest(group, Settlement.Acknowledge, receipts));
 
     public async Task NackAsync(HttpContext context)
     {
-        if (await rest.ReadAsync(context, RestJson.Strict.NackBody) is not { } body)
+        if (await rest.ReadAsync(context, GroupJson.Strict.NackBody) is not { } body)
         {
             return;
         }
@@ -39,10 +39,10 @@ internal sealed class SettleEndpoints(RestContext rest, MessageLeasing leasing)
     }
 
     public Task RejectAsync(HttpContext context) =>
-        SettleAsync(context, RestJson.Strict.RejectBody, static (group, body, receipts) => new SettleRequest(group, Settlement.Reject, receipts, Reason: body.Reason));
+        SettleAsync(context, GroupJson.Strict.RejectBody, static (group, body, receipts) => new SettleRequest(group, Settlement.Reject, receipts, Reason: body.Reason));
 
     public Task ExtendAsync(HttpContext context) =>
-        SettleAsync(context, RestJson.Strict.VisibilityBody, static (group, body, receipts) => new SettleRequest(group, Settlement.Extend, receipts, TimeSpan.FromMilliseconds(body.VisibilityMs)));
+        SettleAsync(context, GroupJson.Strict.VisibilityBody, static (group, body, receipts) => new SettleRequest(group, Settlement.Extend, receipts, TimeSpan.FromMilliseconds(body.VisibilityMs)));
 
     private async Task SettleAsync<T>(HttpContext context, JsonTypeInfo<T> type, Func<string, T, IReadOnlyList<Receipt?>, SettleRequest> toRequest)
         where T : AckBody

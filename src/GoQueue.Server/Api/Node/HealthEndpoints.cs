@@ -30,7 +30,7 @@ internal static class HealthEndpoints
             .Documented("Readiness", "Readiness check. Returns 200 while the node accepts requests. Returns 503 while the node recovers, joins its cluster or catches up after a start, while it is fenced or out of memory, and during shutdown.", "Health",
                 new Returns(200, typeof(HealthAnswer)), new Returns(503, typeof(HealthAnswer))).AllowAnonymous();
         endpoints.MapGet("/", context => JsonReply.SendAsync(context, StatusCodes.Status200OK, options, static (json, in given) =>
-            System.Text.Json.JsonSerializer.Serialize(json, IndexOf(given), RestJson.Strict.IndexAnswer)))
+            System.Text.Json.JsonSerializer.Serialize(json, IndexOf(given), NodeJson.Strict.IndexAnswer)))
             .Documented("Index", "Index of the endpoints.", "Health", new Returns(200, typeof(IndexAnswer))).AllowAnonymous();
     }
 
@@ -88,7 +88,7 @@ internal static class HealthEndpoints
     {
         context.Response.Headers.CacheControl = "no-store";
         return JsonReply.SendAsync(context, status, answer, static (json, in given) =>
-            System.Text.Json.JsonSerializer.Serialize(json, given, RestJson.Strict.HealthAnswer));
+            System.Text.Json.JsonSerializer.Serialize(json, given, NodeJson.Strict.HealthAnswer));
     }
 
     private static IndexAnswer IndexOf(ServerOptions options) => new()

@@ -13,7 +13,7 @@ internal sealed class RatesEndpoint(RateHistory history, ServerOptions options)
     public Task HandleAsync(HttpContext context)
     {
         context.Response.Headers.CacheControl = "no-store";
-        return JsonReply.SendAsync(context, StatusCodes.Status200OK, Read(), static (json, in given) => JsonSerializer.Serialize(json, given, RestJson.Strict.RatesAnswer));
+        return JsonReply.SendAsync(context, StatusCodes.Status200OK, Read(), static (json, in given) => JsonSerializer.Serialize(json, given, NodeJson.Strict.RatesAnswer));
     }
 
     public V1.GetRatesResponse ToWire()

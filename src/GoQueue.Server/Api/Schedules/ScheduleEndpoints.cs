@@ -31,7 +31,7 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
 
     public async Task CreateAsync(HttpContext context)
     {
-        if (await rest.ReadAsync(context, RestJson.Strict.CreateScheduleBody) is not { } body)
+        if (await rest.ReadAsync(context, ScheduleJson.Strict.CreateScheduleBody) is not { } body)
         {
             return;
         }

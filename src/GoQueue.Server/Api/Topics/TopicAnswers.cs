@@ -2,10 +2,12 @@ using System.ComponentModel;
 using System.Text.Json.Serialization;
 using GoQueue.Core;
 using GoQueue.Metadata.Topics;
+using GoQueue.Server.Security;
 
 namespace GoQueue.Server.Api.Topics;
 
 /// <summary>A topic as JSON shows it.</summary>
+[NamesTopic]
 internal sealed record TopicAnswer
 {
     public required string Name { get; init; }

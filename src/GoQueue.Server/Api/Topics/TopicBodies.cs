@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Text.Json.Serialization;
+using GoQueue.Server.Security;
 
 namespace GoQueue.Server.Api.Topics;
 
@@ -113,6 +114,7 @@ internal record TopicSettingsBody
 }
 
 /// <summary>Body of POST /v1/topics. Settings stand in <c>settings</c> or beside the name.</summary>
+[NamesTopic]
 internal sealed record CreateTopicBody : TopicSettingsBody
 {
     [Description("1 to 249 of A-Z a-z 0-9 . _ - and not . or ..; two topic names cannot differ only in case.")]

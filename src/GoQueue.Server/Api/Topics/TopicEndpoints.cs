@@ -18,7 +18,7 @@ internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, Topic
 {
     public async Task CreateAsync(HttpContext context)
     {
-        if (await rest.ReadAsync(context, RestJson.Strict.CreateTopicBody) is not { } body)
+        if (await rest.ReadAsync(context, TopicJson.Strict.CreateTopicBody) is not { } body)
         {
             return;
         }
@@ -50,14 +50,14 @@ internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, Topic
 
         NamePageContent<TopicImage> content = page.Of(context, rest.Topics.List().Where(topic => rest.Access.Shows(context, ResourceKind.Topic, topic.Name)), static topic => topic.Name);
         TopicListAnswer answer = new() { Topics = [.. content.Page.Select(topic => Shown(context, topic))], NextPageToken = content.Next, Total = page.Size is null ? null : content.Total };
-        return SendAsync(context, StatusCodes.Status200OK, answer, RestJson.Strict.TopicListAnswer);
+        return SendAsync(context, StatusCodes.Status200OK, answer, TopicJson.Strict.TopicListAnswer);
     }
 
     public Task GetAsync(HttpContext context) => AnswerAsync(context, rest.TopicOf(context), StatusCodes.Status200OK);
 
     public async Task AlterAsync(HttpContext context)
     {
-        if (await rest.ReadAsync(context, RestJson.Strict.AlterTopicBody) is not { } body)
+        if (await rest.ReadAsync(context, TopicJson.Strict.AlterTopicBody) is not { } body)
         {
             return;
         }
@@ -75,7 +75,7 @@ internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, Topic
 
     public async Task AddPartitionsAsync(HttpContext context)
     {
-        if (await rest.ReadAsync(context, RestJson.Strict.AddPartitionsBody) is not { } body)
+        if (await rest.ReadAsync(context, TopicJson.Strict.AddPartitionsBody) is not { } body)
         {
             return;
         }
@@ -155,7 +155,7 @@ internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, Topic
         }
 
         context.Response.Headers.ETag = $"\"{topic.Version}\"";
-        return SendAsync(context, status, Shown(context, topic) with { Defaults = TopicSettingsJson.ToBody(rest.Topics.Defaults) }, RestJson.Strict.TopicAnswer);
+        return SendAsync(context, status, Shown(context, topic) with { Defaults = TopicSettingsJson.ToBody(rest.Topics.Defaults) }, TopicJson.Strict.TopicAnswer);
     }
 
     private static TopicAnswer Shown(HttpContext context, TopicImage topic) => TopicAnswer.Of(topic) with { Name = context.Shown(topic.Name) };

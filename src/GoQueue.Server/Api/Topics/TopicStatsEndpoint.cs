@@ -1,5 +1,4 @@
 using System.Text.Json;
-using GoQueue.Core;
 using GoQueue.Server.Protocols.Rest;
 using GoQueue.Server.Security.Tenants;
 
@@ -38,6 +37,6 @@ internal sealed class TopicStatsEndpoint(TopicSurvey survey)
 
         context.Response.Headers.CacheControl = "no-store";
         TopicStatsAnswer answer = found with { Topics = [.. found.Topics.Select(topic => topic with { Name = context.Shown(topic.Name) })] };
-        await JsonReply.SendAsync(context, StatusCodes.Status200OK, answer, static (json, in given) => JsonSerializer.Serialize(json, given, RestJson.Strict.TopicStatsAnswer));
+        await JsonReply.SendAsync(context, StatusCodes.Status200OK, answer, static (json, in given) => JsonSerializer.Serialize(json, given, TopicJson.Strict.TopicStatsAnswer));
     }
 }

@@ -19,7 +19,7 @@ internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker,
 {
     public async Task BeginAsync(HttpContext context)
     {
-        if (await rest.ReadAsync(context, RestJson.Strict.BeginBody) is { } body)
+        if (await rest.ReadAsync(context, TransactionJson.Strict.BeginBody) is { } body)
         {
             BeginRequest begin = new(body.TransactionalId, TimeOf(body.TimeoutMs), GroupMapping.HostOf(context)) { Creator = context.Caller().Creator };
             await JsonReply.AnswerAsync(context, await broker.Transactions.BeginAsync(begin, context.RequestAborted), Named);
@@ -34,17 +34,17 @@ internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker,
     public Task AbortAsync(HttpContext context) => EndAsync(context, isCommit: false);
 
     public Task AckAsync(HttpContext context) =>
-        SettleAsync(context, RestJson.Strict.TransactionAckBody, static (body, receipts) => new SettleRequest(body.Group, Settlement.Acknowledge, receipts));
+        SettleAsync(context, TransactionJson.Strict.TransactionAckBody, static (body, receipts) => new SettleRequest(body.Group, Settlement.Acknowledge, receipts));
 
     public Task NackAsync(HttpContext context) =>
-        SettleAsync(context, RestJson.Strict.TransactionNackBody, static (body, receipts) => new SettleRequest(body.Group, Settlement.Return, receipts, TimeOf(body.DelayMs), body.Reason));
+        SettleAsync(context, TransactionJson.Strict.TransactionNackBody, static (body, receipts) => new SettleRequest(body.Group, Settlement.Return, receipts, TimeOf(body.DelayMs), body.Reason));
 
     public Task RejectAsync(HttpContext context) =>
-        SettleAsync(context, RestJson.Strict.TransactionRejectBody, static (body, receipts) => new SettleRequest(body.Group, Settlement.Reject, receipts, Reason: body.Reason));
+        SettleAsync(context, TransactionJson.Strict.TransactionRejectBody, static (body, receipts) => new SettleRequest(body.Group, Settlement.Reject, receipts, Reason: body.Reason));
 
     public async Task OffsetsAsync(HttpContext context)
     {
-        if (await rest.ReadAsync(context, RestJson.Strict.TransactionOffsetsBody) is not { } body || !await EnterAsync(context, body))
+        if (await rest.ReadAsync(context, TransactionJson.Strict.TransactionOffsetsBody) is not { } body || !await EnterAsync(context, body))
         {
             return;
         }
@@ -68,7 +68,7 @@ internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker,
 
     public async Task AddPartitionAsync(HttpContext context)
     {
-        if (await rest.ReadAsync(context, RestJson.Strict.AddPartitionBody) is not { } body)
+        if (await rest.ReadAsync(context, TransactionJson.Strict.AddPartitionBody) is not { } body)
         {
             return;
         }
@@ -104,7 +104,7 @@ internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker,
 
     public async Task InitProducerAsync(HttpContext context)
     {
-        if (await rest.ReadAsync(context, RestJson.Strict.InitProducerBody) is not { } body)
+        if (await rest.ReadAsync(context, TransactionJson.Strict.InitProducerBody) is not { } body)
         {
             return;
         }
@@ -122,7 +122,7 @@ internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker,
 
     public async Task HeartbeatAsync(HttpContext context)
     {
-        if (await rest.ReadAsync(context, RestJson.Strict.ProducerHeartbeatBody) is not { } body)
+        if (await rest.ReadAsync(context, TransactionJson.Strict.ProducerHeartbeatBody) is not { } body)
         {
             return;
         }
@@ -141,7 +141,7 @@ internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker,
     /// <summary>The answer says what was asked for, so that a repeat gets the same.</summary>
     private async Task EndAsync(HttpContext context, bool isCommit)
     {
-        if (await rest.ReadAsync(context, RestJson.Strict.TransactionBody) is not { } body)
+        if (await rest.ReadAsync(context, TransactionJson.Strict.TransactionBody) is not { } body)
         {
             return;
         }

@@ -1,7 +1,6 @@
 using System.Net.Security;
 using System.Security.Authentication;
 using GoQueue.Certificates;
-using GoQueue.Server.Peers.Connections;
 
 namespace GoQueue.Server.Configuration.Credentials;
 
@@ -21,10 +20,10 @@ internal sealed class PeerTls(CertificateSource source)
     public static string ReasonOf(AuthenticationException failure) =>
         failure.InnerException is { } cause && failure.Message.Contains("see inner exception", StringComparison.Ordinal) ? cause.Message : failure.Message;
 
-    public async Task<PeerWire> AcceptAsync(PeerWire wire, CancellationToken cancellationToken)
+    public async Task<SslStream> AcceptAsync(Stream connection, CancellationToken cancellationToken)
     {
         TlsCredentials credentials = source.Current;
-        SslStream stream = new(new WireStream(wire));
+        SslStream stream = new(connection);
         string? flaw = null;
         SslServerAuthenticationOptions options = new()
         {
@@ -41,13 +40,13 @@ internal sealed class PeerTls(CertificateSource source)
             throw new AuthenticationException(flaw, failure);
         }
 
-        return new StreamWire(stream, wire);
+        return stream;
     }
 
-    public async Task<PeerWire> ConnectAsync(PeerWire wire, string host, CancellationToken cancellationToken)
+    public async Task<SslStream> ConnectAsync(Stream connection, string host, CancellationToken cancellationToken)
     {
         TlsCredentials credentials = source.Current;
-        SslStream stream = new(new WireStream(wire));
+        SslStream stream = new(connection);
         string? flaw = null;
         SslClientAuthenticationOptions options = new()
         {
@@ -64,6 +63,6 @@ internal sealed class PeerTls(CertificateSource source)
             throw new AuthenticationException(flaw, failure);
         }
 
-        return new StreamWire(stream, wire);
+        return stream;
     }
 }

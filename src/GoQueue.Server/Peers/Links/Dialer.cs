@@ -45,7 +45,7 @@ internal sealed class Dialer(PeerTransportOptions options, Func<PeerIdentity> se
             wire = new SocketWire(socket);
             if (options.Tls is { } tls)
             {
-                wire = await tls.ConnectAsync(wire, host, limited.Token);
+                wire = new StreamWire(await tls.ConnectAsync(new WireStream(wire), host, limited.Token), wire);
             }
 
             PeerIdentity own = self();

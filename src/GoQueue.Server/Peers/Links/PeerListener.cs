@@ -147,7 +147,7 @@ internal sealed class PeerListener(
         using CancellationTokenSource limited = CancellationTokenSource.CreateLinkedTokenSource(stopping.Token, patience.Token);
         if (options.Tls is { } tls)
         {
-            wire = await tls.AcceptAsync(wire, limited.Token);
+            wire = new StreamWire(await tls.AcceptAsync(new WireStream(wire), limited.Token), wire);
         }
 
         Heard<Hello> heard = await Handshake.ReadHelloAsync(wire, limited.Token);

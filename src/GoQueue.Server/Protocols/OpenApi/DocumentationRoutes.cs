@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using GoQueue.Server.Protocols.Rest;
 
 namespace GoQueue.Server.Protocols.OpenApi;
 
@@ -9,7 +8,6 @@ internal static class DocumentationRoutes
 {
     public static IServiceCollection AddDocumentation(this IServiceCollection services)
     {
-        services.ConfigureHttpJsonOptions(static json => json.SerializerOptions.TypeInfoResolverChain.Insert(0, RestJson.Default));
         services.AddOpenApi("v1", ApiDescription.Configure);
         return services;
     }
