@@ -194,7 +194,15 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
     /// <summary>A batch that has to be one message of this partition, marked when its topic demands that.</summary>
     internal static async ValueTask<Result<ReadOnlyMemory<byte>>> PassAsync(PartitionLoop partition, SchemaGate schemas, ReadOnlyMemory<byte> batch)
     {
-        if (WhyNotOne(partition, batch.Span) is { } bad)
+        Error? invalid = WhyNotOne(partition, batch.Span);
+        if (invalid == TtlHeader.NeedsConversion)
+        {
+            using SharedBuffer? converted = TtlHeader.ConvertToMillis(batch.Span, partition.Topic.MaxMessageBytes);
+            batch = converted is null ? batch : converted.Span.ToArray();
+            invalid = WhyNotOne(partition, batch.Span);
+        }
+
+        if (invalid is { } bad)
         {
             return bad;
         }

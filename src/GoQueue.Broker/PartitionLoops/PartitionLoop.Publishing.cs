@@ -27,7 +27,7 @@ internal sealed partial class PartitionLoop
     /// <param name="knownPartitions">The same.</param>
     public ValueTask<PublishReceipt> Publish(SharedBuffer batch, Acks acks, LeaderEpoch? registeredIn = null, short since = -1, int knownPartitions = 0)
     {
-        Error? bad = Validate(batch.Span, registeredIn is null ? RecordBatchKinds.Data : RecordBatchKinds.Transactional, out BatchIds? ids) ?? (options.Memory.HasRoom() ? (Error?)null : MemoryBudget.Refusal)
+        Error? bad = ValidateAndConvert(ref batch, registeredIn is null ? RecordBatchKinds.Data : RecordBatchKinds.Transactional, out BatchIds? ids) ?? (options.Memory.HasRoom() ? (Error?)null : MemoryBudget.Refusal)
             ?? (acks == Acks.None ? WhyMisplaced(knownPartitions) : null); // others are told in their turn
         if (bad is { } error)
         {
@@ -86,6 +86,20 @@ internal sealed partial class PartitionLoop
             metrics.PublishRefused(refused.Code);
             operation.Complete(new PublishReceipt(refused, Offset.None, UnixMillis.None, 0, Flushed: false));
         }
+    }
+
+    /// <summary>Validates the batch, and replaces it with a converted copy if a TTL header has a unit.</summary>
+    private Error? ValidateAndConvert(ref SharedBuffer batch, RecordBatchKinds accepted, out BatchIds? ids)
+    {
+        Error? error = Validate(batch.Span, accepted, out ids);
+        if (error != TtlHeader.NeedsConversion || TtlHeader.ConvertToMillis(batch.Span, Topic.MaxMessageBytes) is not { } converted)
+        {
+            return error;
+        }
+
+        batch.Release();
+        batch = converted;
+        return null;
     }
 
     /// <summary>

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Confluent.Kafka;
+using GoQueue.Cli.Produce;
 using GoQueue.Client;
 using GoQueue.Core.Records;
 using Source = Confluent.Kafka.ConsumeResult<byte[], byte[]>;
@@ -132,6 +133,8 @@ internal sealed class KafkaMirror(GoQueueClient client, KafkaSource source, stri
     {
         Partition = message.Partition.Value,
         Timestamp = message.Message.Timestamp is { Type: not TimestampType.NotAvailable, UnixTimestampMs: >= 0 and var millis } ? DateTimeOffset.FromUnixTimeMilliseconds(millis) : null,
-        Headers = message.Message.Headers is { Count: > 0 } headers ? headers.Select(static header => new RecordHeader(header.Key, header.GetValueBytes(), header.GetValueBytes() is null)).ToArray() : default,
+        Headers = message.Message.Headers is { Count: > 0 } headers
+            ? CopiedHeaders.Of(headers.Select(static one => new RecordHeader(one.Key, one.GetValueBytes(), one.GetValueBytes() is null)))
+            : default,
     };
 }

@@ -91,7 +91,9 @@ internal sealed class MessageFile : IDisposable
             using JsonDocument document = JsonDocument.Parse(line);
             JsonElement message = document.RootElement.TryGetProperty(Inner, out JsonElement inner) ? inner : document.RootElement;
             JsonElement about = inner.ValueKind == JsonValueKind.Object ? document.RootElement.Clone() : default;
-            return new SavedMessage(JsonMessage.Read(message, origin, now), message.GetProperty("offset").GetInt64(), about);
+            OutgoingMessage saved = JsonMessage.Read(message, origin, now);
+            saved = saved with { Headers = CopiedHeaders.Of(saved.Headers ?? []) };
+            return new SavedMessage(saved, message.GetProperty("offset").GetInt64(), about);
         }
         catch (Exception wrong) when (wrong is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
         {

@@ -198,6 +198,7 @@ public static class RecordBatchValidator
     {
         int index = 0;
         long maxTimestamp = long.MinValue;
+        bool needsTtlConversion = false;
         foreach (Record record in reader)
         {
             if (record.OffsetDelta != index)
@@ -224,13 +225,21 @@ public static class RecordBatchValidator
                 return badId;
             }
 
+            if (record.Headers.Count > 0 && TtlHeader.Validate(record.Headers, ref needsTtlConversion) is { } badTtl)
+            {
+                return badTtl;
+            }
+
             maxTimestamp = Math.Max(maxTimestamp, record.Timestamp.Value);
             index++;
         }
 
-        return maxTimestamp == reader.Header.MaxTimestamp.Value
-            ? null
-            : Corrupt($"the max timestamp is {reader.Header.MaxTimestamp}, the latest record has {maxTimestamp}");
+        if (maxTimestamp != reader.Header.MaxTimestamp.Value)
+        {
+            return Corrupt($"the max timestamp is {reader.Header.MaxTimestamp}, the latest record has {maxTimestamp}");
+        }
+
+        return needsTtlConversion ? TtlHeader.NeedsConversion : null;
     }
 
     internal static Error Corrupt(string detail) => new(ErrorCode.CorruptBatch, detail);
