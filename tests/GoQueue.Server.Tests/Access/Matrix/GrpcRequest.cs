@@ -18,15 +18,21 @@ internal sealed record GrpcRequest(string Method, string Json) : Request
         node.Node.Host.Services.GetRequiredService<EndpointDataSource>().Endpoints
             .Select(static endpoint => endpoint.Metadata.GetMetadata<GrpcMethodMetadata>()?.Method).OfType<IMethod>();
 
-    public override async Task<Reply> SendAsync(SecureNode node, string? key)
+    /// <summary>The request type and the response type.</summary>
+    public MessageDescriptor[] MessageTypes(SecureNode node)
     {
         // The hot methods are mapped twice: with hand-written parsers, and with the generated messages.
-        MessageDescriptor[] types =
+        return
         [
             .. Methods(node).Where(method => method.FullName == Method).Select(static method => method.GetType().GetGenericArguments())
                 .First(static both => both.All(static type => type.IsAssignableTo(typeof(IMessage))))
                 .Select(static type => ((IMessage)Activator.CreateInstance(type)!).Descriptor),
         ];
+    }
+
+    public override async Task<Reply> SendAsync(SecureNode node, string? key)
+    {
+        MessageDescriptor[] types = MessageTypes(node);
         IMessage request = JsonParser.Default.Parse(Json, types[0]);
         (string, string)[] headers = key is null ? [] : [("authorization", $"Bearer {key}")];
         using GrpcWireClient client = new(new Uri($"http://{node.Node.Host.Addresses.Grpc}"));

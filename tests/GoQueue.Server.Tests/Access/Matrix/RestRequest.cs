@@ -9,10 +9,7 @@ internal sealed record RestRequest(string Method, string Path, string? Body = nu
 {
     public override async Task<Reply> SendAsync(SecureNode node, string? key)
     {
-        using HttpRequestMessage request = new(new HttpMethod(Method), new Uri(Path, UriKind.Relative));
-        request.Headers.Authorization = key is null ? null : new AuthenticationHeaderValue("Bearer", key);
-        request.Content = Body is null ? null : new StringContent(Body, Encoding.UTF8, "application/json");
-        using HttpResponseMessage response = await node.Node.Http.SendAsync(request);
+        using HttpResponseMessage response = await ExchangeAsync(node, key);
         string text = await response.Content.ReadAsStringAsync();
         if (response.IsSuccessStatusCode && response.StatusCode != HttpStatusCode.MultiStatus)
         {
@@ -22,6 +19,14 @@ internal sealed record RestRequest(string Method, string Path, string? Body = nu
         JsonElement problem = JsonSerializer.Deserialize<JsonElement>(text);
         bool hasCode = problem.TryGetProperty("code", out JsonElement code) || problem.TryGetProperty("error_code", out code);
         return new Reply(hasCode ? code.ToString() : response.StatusCode.ToString(), text);
+    }
+
+    public async Task<HttpResponseMessage> ExchangeAsync(SecureNode node, string? key)
+    {
+        using HttpRequestMessage request = new(new HttpMethod(Method), new Uri(Path, UriKind.Relative));
+        request.Headers.Authorization = key is null ? null : new AuthenticationHeaderValue("Bearer", key);
+        request.Content = Body is null ? null : new StringContent(Body, Encoding.UTF8, "application/json");
+        return await node.Node.Http.SendAsync(request);
     }
 
     /// <summary>For requests that must succeed.</summary>

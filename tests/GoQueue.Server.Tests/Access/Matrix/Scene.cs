@@ -23,12 +23,14 @@ internal sealed class Scene(SecureNode node, string owner, string prefix = "") :
 
     private static int scenes;
 
-    private readonly int number = Interlocked.Increment(ref scenes);
     private readonly Dictionary<string, string> values = new(StringComparer.Ordinal);
     private readonly List<string> names = [];
 
     /// <summary>Of its topics, groups, transactional ids and subjects.</summary>
     public IReadOnlyList<string> Names => names;
+
+    /// <summary>Part of every name in this scene.</summary>
+    public int Number { get; } = Interlocked.Increment(ref scenes);
 
     private MetadataImage Image => node.Node.Host.Services.GetRequiredService<BrokerPorts>().Image;
 
@@ -76,7 +78,7 @@ internal sealed class Scene(SecureNode node, string owner, string prefix = "") :
     private Task CreateAsync(string name) => name switch
     {
         "newTopic" or "newGroup" or "newTransaction" or "newSubject" => Task.FromResult(Name(name)),
-        "newTenant" or "schemaTitle" => Task.FromResult(values[name] = $"team{number}"),
+        "newTenant" or "schemaTitle" => Task.FromResult(values[name] = $"team{Number}"),
         "node" => Task.FromResult(values[name] = node.Node.Host.Services.GetRequiredService<BrokerPorts>().Self.Value),
         "topic" or "topicId" or "traceId" => CreateTopicAsync(),
         "deletedTopic" => CreateDeletedTopicAsync(),
@@ -101,7 +103,7 @@ internal sealed class Scene(SecureNode node, string owner, string prefix = "") :
         "key" => KeepAsync(name, "key.id", "/v1/admin/keys", """{"user":"spare"}"""),
         "rule" => KeepAsync(
             name, "rules.id", "/v1/admin/acls", """{"rules":[{"user":"$newTenant","actions":["describe"],"resource":"cluster"}]}"""),
-        "tenant" => KeepAsync(name, "name", "/v1/tenants", $$"""{"name":"empty{{number}}"}"""),
+        "tenant" => KeepAsync(name, "name", "/v1/tenants", $$"""{"name":"empty{{Number}}"}"""),
         _ => throw new ArgumentException($"a scene has no {name}", nameof(name)),
     };
 
@@ -109,7 +111,7 @@ internal sealed class Scene(SecureNode node, string owner, string prefix = "") :
     {
         await PostAsync("/v1/topics", $$"""{"name":"{{Name("topic")}}","partitions":1,"tracing":"100%"}""");
         values["topicId"] = Image.TryGetTopic(Qualified("topic"), out TopicImage? topic) ? topic.Id.ToString() : string.Empty;
-        values["traceId"] = $"{number:x32}";
+        values["traceId"] = $"{Number:x32}";
         string message = $$$"""{"value":"{{{Secret}}}","headers":{"traceparent":"00-$traceId-00f067aa0ba902b7-01"}}""";
         await PostAsync("/v1/topics/$topic/batch", $$"""{"messages":[{{message}},{{message}},{{message}},{{message}}]}""");
     }
@@ -169,7 +171,7 @@ internal sealed class Scene(SecureNode node, string owner, string prefix = "") :
 
     private string Name(string kind)
     {
-        names.Add(values[kind] = $"{kind.ToLowerInvariant()}-{number}-x");
+        names.Add(values[kind] = $"{kind.ToLowerInvariant()}-{Number}-x");
         return values[kind];
     }
 
