@@ -37,9 +37,11 @@ internal static class TopicResult
             .Add("id", topic.Id, string.Empty)
             .Add("version", topic.Version.ToString(CultureInfo.InvariantCulture), string.Empty)
             .Add("created", InstantText.Format(topic.Created.ToUnixTimeMilliseconds()), string.Empty);
-        foreach (((string name, string value), (_, string usual)) in Lines(topic.Configuration).Zip(Lines(topic.Defaults ?? topic.Configuration)))
+        foreach (TopicSetting setting in TopicSettingTable.All.OrderBy(static setting => setting.DescribeOrder))
         {
-            facts.Add(name, value, usual == value ? string.Empty : usual);
+            string value = setting.Format(topic.Configuration);
+            string defaultValue = setting.Format(topic.Defaults ?? topic.Configuration);
+            facts.Add(setting.Name, value, defaultValue == value ? string.Empty : defaultValue);
         }
 
         ResultTable partitions = new ResultTable("PARTITION", "LEADER", "EPOCH", "REPLICAS", "IN-SYNC", "ELIGIBLE", "KEY-HASHES").AlignRight("PARTITION", "EPOCH");
@@ -57,35 +59,6 @@ internal static class TopicResult
 
         return new CommandResult(ToJson(topic), facts, partitions);
     }
-
-    private static (string Name, string Value)[] Lines(TopicConfiguration settings) =>
-    [
-        ("cleanup-policy", Word(settings.Cleanup)),
-        ("retention", TopicSettingText.Duration(settings.Retention)),
-        ("retention-bytes", TopicSettingText.Size(settings.RetentionBytes)),
-        ("segment-bytes", TopicSettingText.Size(settings.SegmentBytes)),
-        ("segment-age", TopicSettingText.Duration(settings.SegmentAge)),
-        ("max-message-bytes", TopicSettingText.Size(settings.MaxMessageBytes)),
-        ("flush-mode", Word(settings.Flush)),
-        ("flush-interval", TopicSettingText.Duration(settings.FlushInterval)),
-        ("replication-factor", Number(settings.ReplicationFactor)),
-        ("min-in-sync-replicas", Number(settings.MinInSyncReplicas)),
-        ("unclean-leader-election", Flag(settings.UncleanLeaderElection)),
-        ("max-attempts", Number(settings.MaxAttempts)),
-        ("visibility", TopicSettingText.Duration(settings.Visibility)),
-        ("retry-backoff", TopicSettingText.Duration(settings.RetryBackoff)),
-        ("retry-backoff-type", Word(settings.RetryBackoffType)),
-        ("dead-letter", Flag(settings.DeadLetter)),
-        ("dead-letter-expired", Flag(settings.DeadLetterExpired)),
-        ("timestamps", Word(settings.Timestamps)),
-        ("timestamp-difference", settings.TimestampDifference == Timeout.InfiniteTimeSpan ? "any" : TopicSettingText.Duration(settings.TimestampDifference)),
-        ("deduplication-window", settings.DeduplicationWindow == TimeSpan.Zero ? "none" : TopicSettingText.Duration(settings.DeduplicationWindow)),
-        ("priority-weights", settings.PriorityWeights ?? "-"),
-        ("priority-unit", Word(settings.PriorityUnit)),
-        ("tracing", settings.Tracing ?? "-"),
-        ("schema-validation", Word(settings.SchemaValidation)),
-        ("partitioner", Word(settings.Partitioner)),
-    ];
 
     private static JsonObject ToJson(TopicDescription topic)
     {
@@ -128,8 +101,6 @@ internal static class TopicResult
     private static JsonArray Array(IReadOnlyList<string> nodes) => [.. nodes.Select(node => (JsonNode)JsonValue.Create(node))];
 
     private static string Number(int? value) => value?.ToString(CultureInfo.InvariantCulture) ?? "-";
-
-    private static string Flag(bool? value) => value switch { null => "-", true => "true", false => "false" };
 
     private static string Word<T>(T? value)
         where T : struct, Enum => value?.ToString().ToLowerInvariant() ?? "-";

@@ -27,6 +27,10 @@ public sealed class TopicSettingTextTests
             settings);
     }
 
+    [Fact]
+    public void A_choice_may_contain_a_digit() =>
+        Assert.Equal(TopicPartitioner.Murmur2, TopicSettingText.Parse(["partitioner=murmur2"]).Partitioner);
+
     [Theory]
     [InlineData("retentionMs=-1")]
     [InlineData("retentionHours=-1")]
@@ -40,6 +44,7 @@ public sealed class TopicSettingTextTests
     [InlineData("retentionMs=-5", "'-5'")]
     [InlineData("segmentMs=-1", "'-1'")]
     [InlineData("cleanupPolicy=1", "'1'")]
+    [InlineData("cleanupPolicy=delete,compact", "'delete,compact'")]
     [InlineData("flushMode=sometimes", "'sometimes'")]
     [InlineData("retentionHours=NaN", "'NaN'")]
     [InlineData("retentionMs=99999999999999999999", "'99999999999999999999'")]
