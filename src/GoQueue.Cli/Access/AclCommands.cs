@@ -102,16 +102,11 @@ internal static class AclCommands
                         "add --topic, --group, --transaction, --schema or --cluster; '*' matches all names");
                 }
 
-                return session.WithClientAsync(async client =>
-                {
-                    AddRulesResponse added = await client.Access.AddRulesAsync(plans.Ask(session, request), session.Cancel);
-                    if (!PlanOptions.Show(session, added))
-                    {
-                        session.Results.Write(new CommandResult(ClusterResult.Document(added), Table(added.Rules)));
-                    }
-
-                    return ExitCode.Ok;
-                });
+                return session.WithClientAsync(client => plans.RunAsync(
+                    session,
+                    request,
+                    client.Access.AddRulesAsync,
+                    added => session.Results.Write(new CommandResult(ClusterResult.Document(added), Table(added.Rules)))));
             });
     }
 
@@ -136,16 +131,11 @@ internal static class AclCommands
             group,
             command,
             CommandText.None,
-            session => session.WithClientAsync(async client =>
-            {
-                RemoveRuleRequest request = plans.Ask(session, new RemoveRuleRequest { Id = session.Get(id), Force = session.Get(force) });
-                if (!PlanOptions.Show(session, await Removal.RunAsync(client.Access.RemoveRuleAsync(request, session.Cancel), "goqueue acl list")))
-                {
-                    session.Notices.Say($"ACL {session.Get(id)} removed");
-                }
-
-                return ExitCode.Ok;
-            }));
+            session => session.WithClientAsync(client => plans.RunAsync(
+                session,
+                new RemoveRuleRequest { Id = session.Get(id), Force = session.Get(force) },
+                (request, cancel) => Removal.RunAsync(client.Access.RemoveRuleAsync(request, cancel), "goqueue acl list"),
+                _ => session.Notices.Say($"ACL {session.Get(id)} removed"))));
     }
 
     private static void AddTest(CommandTree tree, Command group)
@@ -204,17 +194,13 @@ internal static class AclCommands
         }
     }
 
-    private static ResultTable Table(RepeatedField<AccessRule> rules)
-    {
-        ResultTable table = new("ID", "PRINCIPAL", "EFFECT", "ACTIONS", "RESOURCE", "NAME");
-        foreach (AccessRule rule in rules)
-        {
-            string who = rule.HasUser ? $"user {rule.User}" : rule.HasRole ? $"role {rule.Role}" : "everyone";
-            table.Add(
-                rule.Id.ToString(), who, rule.HasGrantedRole ? "has role" : rule.Deny ? "deny" : "allow", rule.HasGrantedRole ? rule.GrantedRole : string.Join(',', rule.Actions),
-                rule.Resource.Length > 0 ? rule.Resource : "-", rule.Name.Length > 0 ? rule.Name : "-");
-        }
-
-        return table;
-    }
+    private static ResultTable Table(RepeatedField<AccessRule> rules) =>
+        new ResultList<AccessRule>(rules)
+            .Column("ID", static rule => rule.Id.ToString())
+            .Column("PRINCIPAL", static rule => rule.HasUser ? $"user {rule.User}" : rule.HasRole ? $"role {rule.Role}" : "everyone")
+            .Column("EFFECT", static rule => rule.HasGrantedRole ? "has role" : rule.Deny ? "deny" : "allow")
+            .Column("ACTIONS", static rule => rule.HasGrantedRole ? rule.GrantedRole : string.Join(',', rule.Actions))
+            .Column("RESOURCE", static rule => rule.Resource.Length > 0 ? rule.Resource : "-")
+            .Column("NAME", static rule => rule.Name.Length > 0 ? rule.Name : "-")
+            .ToTable();
 }

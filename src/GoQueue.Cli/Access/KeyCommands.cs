@@ -93,13 +93,15 @@ internal static class KeyCommands
         session => session.WithClientAsync(async client =>
         {
             ListKeysResponse all = await client.Access.ListKeysAsync(session.Cancel);
-            ResultTable table = new("ID", "USER", "TENANT", "ROLES", "CREATED", "EXPIRES", "CERTIFICATE");
-            foreach (ApiKey key in all.Keys)
-            {
-                table.Add(key.Id, key.User, key.Tenant, key.Roles.Count == 0 ? "-" : string.Join(',', key.Roles), TimeText(key.CreatedMs), key.HasExpiresMs ? TimeText(key.ExpiresMs) : "never", key.HasCertificate ? key.Certificate : "-");
-            }
-
-            session.Results.Write(new CommandResult(ClusterResult.Document(all), table));
+            session.Results.Write(new ResultList<ApiKey>(all.Keys)
+                .Column("ID", static key => key.Id)
+                .Column("USER", static key => key.User)
+                .Column("TENANT", static key => key.Tenant)
+                .Column("ROLES", static key => key.Roles.Count == 0 ? "-" : string.Join(',', key.Roles))
+                .Column("CREATED", static key => TimeText(key.CreatedMs))
+                .Column("EXPIRES", static key => key.HasExpiresMs ? TimeText(key.ExpiresMs) : "never")
+                .Column("CERTIFICATE", static key => key.HasCertificate ? key.Certificate : "-")
+                .ToResult(ClusterResult.Document(all)));
             return ExitCode.Ok;
         }));
 
@@ -145,16 +147,11 @@ internal static class KeyCommands
             group,
             command,
             CommandText.None,
-            session => session.WithClientAsync(async client =>
-            {
-                RevokeKeyRequest request = plans.Ask(session, new RevokeKeyRequest { Id = session.Get(id), Force = session.Get(force) });
-                if (!PlanOptions.Show(session, await Removal.RunAsync(client.Access.RevokeKeyAsync(request, session.Cancel), "goqueue key list")))
-                {
-                    session.Notices.Say($"key {session.Get(id)} revoked");
-                }
-
-                return ExitCode.Ok;
-            }));
+            session => session.WithClientAsync(client => plans.RunAsync(
+                session,
+                new RevokeKeyRequest { Id = session.Get(id), Force = session.Get(force) },
+                (request, cancel) => Removal.RunAsync(client.Access.RevokeKeyAsync(request, cancel), "goqueue key list"),
+                _ => session.Notices.Say($"key {session.Get(id)} revoked"))));
     }
 
     private static void Show(Session session, IMessage answer, ApiKey key, string secret, FileStream? target)

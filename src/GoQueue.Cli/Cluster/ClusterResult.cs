@@ -29,18 +29,14 @@ internal static class ClusterResult
             .Add("quorum term", Text(quorum.Term))
             .Add("quorum commit index", Text(quorum.CommitIndex))
             .Add("quorum applied index", Text(quorum.AppliedIndex));
-        ResultTable members = new ResultTable("MEMBER", "ROLE", "MATCH", "LAST-CONTACT", "CAUGHT-UP", "PEER").AlignRight("MATCH", "LAST-CONTACT");
-        foreach (QuorumMember member in quorum.Members)
-        {
-            members.Add(
-                member.Node,
-                Word(member.Role),
-                member.HasMatchIndex ? Text(member.MatchIndex) : "-",
-                member.HasLastContactMs ? $"{Text(member.LastContactMs)} ms" : "-",
-                member.CaughtUp ? "yes" : "no",
-                member.Endpoint);
-        }
-
+        ResultTable members = new ResultList<QuorumMember>(quorum.Members)
+            .Column("MEMBER", static member => member.Node)
+            .Column("ROLE", static member => Word(member.Role))
+            .RightColumn("MATCH", static member => member.HasMatchIndex ? Text(member.MatchIndex) : "-")
+            .RightColumn("LAST-CONTACT", static member => member.HasLastContactMs ? $"{Text(member.LastContactMs)} ms" : "-")
+            .Column("CAUGHT-UP", static member => member.CaughtUp ? "yes" : "no")
+            .Column("PEER", static member => member.Endpoint)
+            .ToTable();
         return new CommandResult(Document(cluster), facts, members);
     }
 
@@ -60,77 +56,52 @@ internal static class ClusterResult
     /// <param name="millis">0: nothing is wrong with that, or an older node does not say.</param>
     private static string Since(long millis) => millis == 0 ? string.Empty : $", since {InstantText.Format(millis)}";
 
-    public static CommandResult Of(ListBrokersResponse answer)
-    {
-        ResultTable table = new ResultTable("NODE", "STATE", "QUORUM", "REPLICAS", "LEADERS", "RACK", "GRPC", "HTTP", "PEER", "VERSION", "DISK-FREE").AlignRight("REPLICAS", "LEADERS");
-        foreach (Broker broker in answer.Brokers)
-        {
-            table.Add(
-                broker.Node,
-                Word(broker.State) + (broker.Draining ? ",draining" : string.Empty),
-                (broker.HasQuorumRole ? Word(broker.QuorumRole) : "-") + (broker.Controller ? ",controller" : string.Empty),
-                Text(broker.Replicas),
-                Text(broker.Leaders),
-                broker.HasRack ? broker.Rack : "-",
-                Endpoint(broker.GrpcEndpoint),
-                Endpoint(broker.HttpEndpoint),
-                Endpoint(broker.PeerEndpoint),
-                broker.HasVersion ? broker.Version : "-",
-                broker.HasDiskFreeBytes ? ByteSizeText.Approximate(broker.DiskFreeBytes) : "-");
-        }
+    public static CommandResult Of(ListBrokersResponse answer) =>
+        new ResultList<Broker>(answer.Brokers)
+            .Column("NODE", static broker => broker.Node)
+            .Column("STATE", static broker => Word(broker.State) + (broker.Draining ? ",draining" : string.Empty))
+            .Column("QUORUM", static broker => (broker.HasQuorumRole ? Word(broker.QuorumRole) : "-") + (broker.Controller ? ",controller" : string.Empty))
+            .NumberColumn("REPLICAS", static broker => broker.Replicas)
+            .NumberColumn("LEADERS", static broker => broker.Leaders)
+            .Column("RACK", static broker => broker.HasRack ? broker.Rack : "-")
+            .Column("GRPC", static broker => Endpoint(broker.GrpcEndpoint))
+            .Column("HTTP", static broker => Endpoint(broker.HttpEndpoint))
+            .Column("PEER", static broker => Endpoint(broker.PeerEndpoint))
+            .Column("VERSION", static broker => broker.HasVersion ? broker.Version : "-")
+            .Column("DISK-FREE", static broker => broker.HasDiskFreeBytes ? ByteSizeText.Approximate(broker.DiskFreeBytes) : "-")
+            .ToResult(Document);
 
-        return new CommandResult(List(answer.Brokers), table);
-    }
+    public static CommandResult Of(IReadOnlyList<PartitionStatus> partitions) =>
+        new ResultList<PartitionStatus>(partitions)
+            .Column("TOPIC", static partition => partition.Topic)
+            .NumberColumn("PARTITION", static partition => partition.Partition)
+            .Column("LEADER", static partition => partition.HasLeader ? partition.Leader : "none")
+            .NumberColumn("EPOCH", static partition => partition.LeaderEpoch)
+            .Column("REPLICAS", static partition => Nodes(partition.Replicas))
+            .Column("IN-SYNC", static partition => Nodes(partition.InSync))
+            .Column("ELIGIBLE", static partition => Nodes(partition.EligibleLeaders))
+            .Column("STATE", StateOf)
+            .ToResult(Document);
 
-    public static CommandResult Of(IReadOnlyList<PartitionStatus> partitions)
-    {
-        ResultTable table = new ResultTable("TOPIC", "PARTITION", "LEADER", "EPOCH", "REPLICAS", "IN-SYNC", "ELIGIBLE", "STATE").AlignRight("PARTITION", "EPOCH");
-        foreach (PartitionStatus partition in partitions)
-        {
-            table.Add(
-                partition.Topic,
-                Text(partition.Partition),
-                partition.HasLeader ? partition.Leader : "none",
-                Text(partition.LeaderEpoch),
-                Nodes(partition.Replicas),
-                Nodes(partition.InSync),
-                Nodes(partition.EligibleLeaders),
-                StateOf(partition));
-        }
+    public static CommandResult Of(ListEventsResponse answer) =>
+        new ResultList<ClusterEvent>(answer.Events)
+            .NumberColumn("VERSION", static happened => happened.Version)
+            .Column("KIND", static happened => Word(happened.Kind))
+            .Column("TOPIC", static happened => happened.Topic)
+            .NumberColumn("PARTITION", static happened => happened.Partition)
+            .Column("LEADER", static happened => happened.Leader)
+            .Column("PREVIOUS-LEADER", static happened => happened.HasBefore ? happened.Before : "-")
+            .NumberColumn("EPOCH", static happened => happened.LeaderEpoch)
+            .Column("AT-RISK", static happened => happened.HasFirstOffsetAtRisk ? $"[{Text(happened.FirstOffsetAtRisk)},{Text(happened.EndOffsetAtRisk)})" : "unknown")
+            .ToResult(Document);
 
-        return new CommandResult(List(partitions), table);
-    }
-
-    public static CommandResult Of(ListEventsResponse answer)
-    {
-        ResultTable table = new ResultTable("VERSION", "KIND", "TOPIC", "PARTITION", "LEADER", "PREVIOUS-LEADER", "EPOCH", "AT-RISK")
-            .AlignRight("VERSION", "PARTITION", "EPOCH");
-        foreach (ClusterEvent happened in answer.Events)
-        {
-            table.Add(
-                Text(happened.Version),
-                Word(happened.Kind),
-                happened.Topic,
-                Text(happened.Partition),
-                happened.Leader,
-                happened.HasBefore ? happened.Before : "-",
-                Text(happened.LeaderEpoch),
-                happened.HasFirstOffsetAtRisk ? $"[{Text(happened.FirstOffsetAtRisk)},{Text(happened.EndOffsetAtRisk)})" : "unknown");
-        }
-
-        return new CommandResult(List(answer.Events), table);
-    }
-
-    public static CommandResult Of(PlanReassignmentResponse plan)
-    {
-        ResultTable table = new ResultTable("TOPIC", "PARTITION", "FROM", "TO").AlignRight("PARTITION");
-        foreach (ReplicaMove move in plan.Moves)
-        {
-            table.Add(move.Topic, Text(move.Partition), Nodes(move.From), Nodes(move.To));
-        }
-
-        return new CommandResult(Document(plan), table);
-    }
+    public static CommandResult Of(PlanReassignmentResponse plan) =>
+        new ResultList<ReplicaMove>(plan.Moves)
+            .Column("TOPIC", static move => move.Topic)
+            .NumberColumn("PARTITION", static move => move.Partition)
+            .Column("FROM", static move => Nodes(move.From))
+            .Column("TO", static move => Nodes(move.To))
+            .ToResult(Document(plan));
 
     public static CommandResult Of(Reassignment reassignment)
     {
@@ -152,13 +123,15 @@ internal static class ClusterResult
             "time remaining",
             reassignment.HasSecondsLeft ? $"about {DurationText.Format(TimeSpan.FromSeconds(reassignment.SecondsLeft))}" : "unknown");
 
-        ResultTable moving = new ResultTable("TOPIC", "PARTITION", "TARGET", "ADDING", "CAUGHT-UP", "REMAINING", "REMOVING")
-            .AlignRight("PARTITION", "REMAINING");
-        foreach (MovingPartition partition in reassignment.Moving)
-        {
-            moving.Add(partition.Topic, Text(partition.Partition), Nodes(partition.Target), Nodes(partition.Adding), Nodes(partition.CaughtUp), Left(partition), Nodes(partition.Removing));
-        }
-
+        ResultTable moving = new ResultList<MovingPartition>(reassignment.Moving)
+            .Column("TOPIC", static partition => partition.Topic)
+            .NumberColumn("PARTITION", static partition => partition.Partition)
+            .Column("TARGET", static partition => Nodes(partition.Target))
+            .Column("ADDING", static partition => Nodes(partition.Adding))
+            .Column("CAUGHT-UP", static partition => Nodes(partition.CaughtUp))
+            .RightColumn("REMAINING", Left)
+            .Column("REMOVING", static partition => Nodes(partition.Removing))
+            .ToTable();
         return new CommandResult(Document(reassignment), facts, moving);
     }
 
@@ -193,8 +166,6 @@ internal static class ClusterResult
 
         return states.Count == 0 ? "ok" : string.Join(", ", states);
     }
-
-    private static JsonArray List(IEnumerable<IMessage> messages) => [.. messages.Select(Document)];
 
     private static string Nodes(RepeatedField<string> nodes) => nodes.Count == 0 ? "-" : string.Join(',', nodes);
 

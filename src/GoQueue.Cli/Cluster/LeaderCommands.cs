@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using GoQueue.Cli.Failures;
 using GoQueue.Cli.Hosting;
 using GoQueue.Cli.Output;
 using GoQueue.Cli.Plans;
@@ -46,24 +45,23 @@ internal static class LeaderCommands
                     request.To = node;
                 }
 
-                TransferLeaderResponse answer = await admin.TransferLeaderAsync(plans.Ask(session, request), session.Cancel);
-                if (PlanOptions.Show(session, answer))
-                {
-                    return ExitCode.Ok;
-                }
-
-                PartitionStatus now = answer.Partition;
-                session.Notices.Say(
-                    string.Create(
-                        CultureInfo.InvariantCulture,
-                        $"the leader of partition {now.Partition} of {now.Topic} is {(now.HasLeader ? now.Leader : "none")} (epoch "
-                        + $"{now.LeaderEpoch})"));
-                if (session.Format != OutputFormat.Table)
-                {
-                    session.Results.Write(new CommandResult(ClusterResult.Document(now)));
-                }
-
-                return ExitCode.Ok;
+                return await plans.RunAsync(
+                    session,
+                    request,
+                    admin.TransferLeaderAsync,
+                    answer =>
+                    {
+                        PartitionStatus now = answer.Partition;
+                        session.Notices.Say(
+                            string.Create(
+                                CultureInfo.InvariantCulture,
+                                $"the leader of partition {now.Partition} of {now.Topic} is {(now.HasLeader ? now.Leader : "none")} (epoch "
+                                + $"{now.LeaderEpoch})"));
+                        if (session.Format != OutputFormat.Table)
+                        {
+                            session.Results.Write(new CommandResult(ClusterResult.Document(now)));
+                        }
+                    });
             }));
     }
 
@@ -71,22 +69,18 @@ internal static class LeaderCommands
     {
         Command command = new("balance-leaders", "Move partition leadership back to the preferred replicas where possible.");
         PlanOptions plans = PlanOptions.Of(command);
-        tree.Add(cluster, command, CommandText.None, session => session.WithClusterAsync(async admin =>
-        {
-            BalanceLeadersResponse answer = await admin.BalanceLeadersAsync(plans.Ask(session, new BalanceLeadersRequest()), session.Cancel);
-            if (PlanOptions.Show(session, answer))
+        tree.Add(cluster, command, CommandText.None, session => session.WithClusterAsync(admin => plans.RunAsync(
+            session,
+            new BalanceLeadersRequest(),
+            admin.BalanceLeadersAsync,
+            answer =>
             {
-                return ExitCode.Ok;
-            }
-
-            session.Notices.Say(string.Create(CultureInfo.InvariantCulture, $"{answer.Changed} partition leaders changed"));
-            if (session.Format != OutputFormat.Table)
-            {
-                session.Results.Write(new CommandResult(ClusterResult.Document(answer)));
-            }
-
-            return ExitCode.Ok;
-        }));
+                session.Notices.Say(string.Create(CultureInfo.InvariantCulture, $"{answer.Changed} partition leaders changed"));
+                if (session.Format != OutputFormat.Table)
+                {
+                    session.Results.Write(new CommandResult(ClusterResult.Document(answer)));
+                }
+            })));
     }
 
     private static void AddController(CommandTree tree, Command cluster)
@@ -98,21 +92,17 @@ internal static class LeaderCommands
             cluster,
             command,
             CommandText.None,
-            session => session.WithClusterAsync(async admin =>
-            {
-                TransferControllerResponse answer = await admin.TransferControllerAsync(plans.Ask(session, new TransferControllerRequest { Node = session.Get(node) }), session.Cancel);
-                if (PlanOptions.Show(session, answer))
+            session => session.WithClusterAsync(admin => plans.RunAsync(
+                session,
+                new TransferControllerRequest { Node = session.Get(node) },
+                admin.TransferControllerAsync,
+                answer =>
                 {
-                    return ExitCode.Ok;
-                }
-
-                session.Notices.Say($"the controller is {(answer.HasController ? answer.Controller : "not known yet")}");
-                if (session.Format != OutputFormat.Table)
-                {
-                    session.Results.Write(new CommandResult(ClusterResult.Document(answer)));
-                }
-
-                return ExitCode.Ok;
-            }));
+                    session.Notices.Say($"the controller is {(answer.HasController ? answer.Controller : "not known yet")}");
+                    if (session.Format != OutputFormat.Table)
+                    {
+                        session.Results.Write(new CommandResult(ClusterResult.Document(answer)));
+                    }
+                })));
     }
 }

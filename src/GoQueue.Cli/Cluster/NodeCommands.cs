@@ -84,22 +84,19 @@ internal static class NodeCommands
                 + "replication factor of a topic.",
                 ("goqueue cluster drain n3 --dry-run", "preview the reassignments"),
                 ("goqueue cluster drain n3 --wait", "drain a node before removing it")),
-            session => session.WithClusterAsync(async admin =>
-            {
-                DrainBrokerResponse answer = await admin.DrainAsync(plans.Ask(session, new DrainBrokerRequest { Node = session.Get(node) }), session.Cancel);
-                if (PlanOptions.Show(session, answer))
+            session => session.WithClusterAsync(admin => plans.RunAsync(
+                session,
+                new DrainBrokerRequest { Node = session.Get(node) },
+                admin.DrainAsync,
+                async answer =>
                 {
-                    return ExitCode.Ok;
-                }
-
-                Reassignment now = answer.Reassignment;
-                now = session.Get(wait) ? await Moves.WaitAsync(session, admin, now) : now;
-                session.Results.Write(ClusterResult.Of(now));
-                session.Notices.Say(now.Moving.Count == 0
-                    ? $"node {session.Get(node)} is drained; stop it, then run `goqueue cluster remove {session.Get(node)}`"
-                    : $"node {session.Get(node)} is draining; see `goqueue cluster reassign status`");
-                return ExitCode.Ok;
-            }));
+                    Reassignment now = answer.Reassignment;
+                    now = session.Get(wait) ? await Moves.WaitAsync(session, admin, now) : now;
+                    session.Results.Write(ClusterResult.Of(now));
+                    session.Notices.Say(now.Moving.Count == 0
+                        ? $"node {session.Get(node)} is drained; stop it, then run `goqueue cluster remove {session.Get(node)}`"
+                        : $"node {session.Get(node)} is draining; see `goqueue cluster reassign status`");
+                })));
     }
 
     private static void AddUndrain(CommandTree tree, Command cluster)
@@ -111,16 +108,12 @@ internal static class NodeCommands
             cluster,
             command,
             CommandText.None,
-            session => session.WithClusterAsync(async admin =>
-            {
-                if (!PlanOptions.Show(session, await admin.UndrainAsync(plans.Ask(session, new UndrainBrokerRequest { Node = session.Get(node) }), session.Cancel)))
-                {
-                    session.Notices.Say(
-                        $"node {session.Get(node)} can host replicas again; rebalance with `goqueue cluster reassign start`");
-                }
-
-                return ExitCode.Ok;
-            }));
+            session => session.WithClusterAsync(admin => plans.RunAsync(
+                session,
+                new UndrainBrokerRequest { Node = session.Get(node) },
+                admin.UndrainAsync,
+                _ => session.Notices.Say(
+                    $"node {session.Get(node)} can host replicas again; rebalance with `goqueue cluster reassign start`"))));
     }
 
     private static void AddPromote(CommandTree tree, Command cluster)
@@ -135,15 +128,11 @@ internal static class NodeCommands
             cluster,
             command,
             CommandText.None,
-            session => session.WithClusterAsync(async admin =>
-            {
-                if (!PlanOptions.Show(session, await admin.PromoteAsync(plans.Ask(session, new PromoteBrokerRequest { Node = session.Get(node) }), session.Cancel)))
-                {
-                    session.Notices.Say($"node {session.Get(node)} is now a voter");
-                }
-
-                return ExitCode.Ok;
-            }));
+            session => session.WithClusterAsync(admin => plans.RunAsync(
+                session,
+                new PromoteBrokerRequest { Node = session.Get(node) },
+                admin.PromoteAsync,
+                _ => session.Notices.Say($"node {session.Get(node)} is now a voter"))));
     }
 
     private static void AddRemove(CommandTree tree, Command cluster)
@@ -158,15 +147,11 @@ internal static class NodeCommands
                 string.Empty,
                 ("goqueue cluster drain n3 --wait", "first, move all replicas off the node"),
                 ("goqueue cluster remove n3", "then stop the node and remove it")),
-            session => session.WithClusterAsync(async admin =>
-            {
-                if (!PlanOptions.Show(session, await admin.RemoveAsync(plans.Ask(session, new RemoveBrokerRequest { Node = session.Get(node) }), session.Cancel)))
-                {
-                    session.Notices.Say($"node {session.Get(node)} removed; you can delete its data directory");
-                }
-
-                return ExitCode.Ok;
-            }));
+            session => session.WithClusterAsync(admin => plans.RunAsync(
+                session,
+                new RemoveBrokerRequest { Node = session.Get(node) },
+                admin.RemoveAsync,
+                _ => session.Notices.Say($"node {session.Get(node)} removed; you can delete its data directory"))));
     }
 
     private static async Task JoinedAsync(Session session, GoQueueClusterAdmin admin, string node, TimeSpan patience)

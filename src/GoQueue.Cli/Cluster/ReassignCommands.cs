@@ -93,16 +93,16 @@ internal static class ReassignCommands
                     request.BytesPerSecond = bytes;
                 }
 
-                StartReassignmentResponse answer = await cluster.StartReassignmentAsync(plans.Ask(session, request), session.Cancel);
-                if (PlanOptions.Show(session, answer))
-                {
-                    return ExitCode.Ok;
-                }
-
-                Reassignment now = answer.Reassignment;
-                now = session.Get(wait) ? await Moves.WaitAsync(session, cluster, now) : now;
-                session.Results.Write(ClusterResult.Of(now));
-                return ExitCode.Ok;
+                return await plans.RunAsync(
+                    session,
+                    request,
+                    cluster.StartReassignmentAsync,
+                    async answer =>
+                    {
+                        Reassignment now = answer.Reassignment;
+                        now = session.Get(wait) ? await Moves.WaitAsync(session, cluster, now) : now;
+                        session.Results.Write(ClusterResult.Of(now));
+                    });
             }));
     }
 
@@ -135,13 +135,11 @@ internal static class ReassignCommands
             {
                 CancelReassignmentRequest request = new();
                 request.Topics.AddRange(session.Get(topics));
-                CancelReassignmentResponse answer = await cluster.CancelReassignmentAsync(plans.Ask(session, request), session.Cancel);
-                if (!PlanOptions.Show(session, answer))
-                {
-                    session.Results.Write(ClusterResult.Of(answer.Reassignment));
-                }
-
-                return ExitCode.Ok;
+                return await plans.RunAsync(
+                    session,
+                    request,
+                    cluster.CancelReassignmentAsync,
+                    answer => session.Results.Write(ClusterResult.Of(answer.Reassignment)));
             }));
     }
 
@@ -156,16 +154,11 @@ internal static class ReassignCommands
             command,
             new CommandText(
                 string.Empty, ("goqueue cluster reassign throttle --rate 20MiB", "limit the reassignment to 20 MiB/s per broker")),
-            session => session.WithClusterAsync(async cluster =>
-            {
-                AlterReassignmentResponse answer = await cluster.AlterReassignmentAsync(plans.Ask(session, new AlterReassignmentRequest { BytesPerSecond = session.Get(rate)!.Value }), session.Cancel);
-                if (!PlanOptions.Show(session, answer))
-                {
-                    session.Results.Write(ClusterResult.Of(answer.Reassignment));
-                }
-
-                return ExitCode.Ok;
-            }));
+            session => session.WithClusterAsync(cluster => plans.RunAsync(
+                session,
+                new AlterReassignmentRequest { BytesPerSecond = session.Get(rate)!.Value },
+                cluster.AlterReassignmentAsync,
+                answer => session.Results.Write(ClusterResult.Of(answer.Reassignment)))));
     }
 
     private static Argument<string[]> Topics() => new("topics")

@@ -10,18 +10,16 @@ namespace GoQueue.Cli.DeadLetters;
 /// <summary>Redrives as documents and tables. The documents are those of the REST interface.</summary>
 internal static class RedriveResult
 {
-    public static CommandResult OfMany(IReadOnlyList<Redrive> redrives)
-    {
-        ResultTable table = new ResultTable("ID", "STATE", "DLQ", "SENT", "TOTAL", "FILTER", "UPDATED").AlignRight("ID", "SENT", "TOTAL");
-        JsonArray list = [];
-        foreach (Redrive one in redrives)
-        {
-            table.Add(Text(one.Id), Word(one), one.Topic, Text(one.Sent), Text(one.Letters), one.Choice, InstantText.Format(one.ChangedMs));
-            list.Add(ToJson(one));
-        }
-
-        return new CommandResult(list, table);
-    }
+    public static CommandResult OfMany(IReadOnlyList<Redrive> redrives) =>
+        new ResultList<Redrive>(redrives)
+            .NumberColumn("ID", static one => one.Id)
+            .Column("STATE", Word)
+            .Column("DLQ", static one => one.Topic)
+            .NumberColumn("SENT", static one => one.Sent)
+            .NumberColumn("TOTAL", static one => one.Letters)
+            .Column("FILTER", static one => one.Choice)
+            .Column("UPDATED", static one => InstantText.Format(one.ChangedMs))
+            .ToResult(ToJson);
 
     public static CommandResult OfOne(Redrive one)
     {

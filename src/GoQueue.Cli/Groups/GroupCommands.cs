@@ -159,15 +159,11 @@ internal static class GroupCommands
             group,
             command,
             new CommandText(string.Empty, ("goqueue group delete billing --dry-run", "show the offsets that would be deleted")),
-            session => session.WithClientAsync(async client =>
-            {
-                if (!PlanOptions.Show(session, await client.Groups.DeleteAsync(plans.Ask(session, new GroupsDeleteRequest { Group = session.Get(name) }), session.Cancel)))
-                {
-                    session.Notices.Say($"group {session.Get(name)} deleted");
-                }
-
-                return ExitCode.Ok;
-            }));
+            session => session.WithClientAsync(client => plans.RunAsync(
+                session,
+                new GroupsDeleteRequest { Group = session.Get(name) },
+                client.Groups.DeleteAsync,
+                _ => session.Notices.Say($"group {session.Get(name)} deleted"))));
     }
 
     private static StartPosition Target(Session session, string? to, string? time) => (to?.ToLowerInvariant(), time) switch
@@ -187,14 +183,10 @@ internal static class GroupCommands
         Argument<string> name = Name();
         Command leaf = new(command, description) { name };
         PlanOptions plans = PlanOptions.Of(leaf);
-        tree.Add(group, leaf, CommandText.None, session => session.WithClientAsync(async client =>
-        {
-            if (!PlanOptions.Show(session, await client.Groups.PauseAsync(plans.Ask(session, new GroupsPauseRequest { Group = session.Get(name), Resume = isResume }), session.Cancel)))
-            {
-                session.Notices.Say($"group {session.Get(name)} {done}");
-            }
-
-            return ExitCode.Ok;
-        }));
+        tree.Add(group, leaf, CommandText.None, session => session.WithClientAsync(client => plans.RunAsync(
+            session,
+            new GroupsPauseRequest { Group = session.Get(name), Resume = isResume },
+            client.Groups.PauseAsync,
+            _ => session.Notices.Say($"group {session.Get(name)} {done}"))));
     }
 }

@@ -47,41 +47,32 @@ internal static class GroupResult
             facts.Add("dead-letter error", $"{position.Partition}: {position.DeadLetterError}");
         }
 
-        ResultTable members = new("MEMBER", "INSTANCE", "HOST", "CLIENT", "PARTITIONS");
-        foreach (ConsumerGroupMember member in group.Members)
-        {
-            members.Add(member.Id, member.InstanceId ?? "-", member.Host, member.Client ?? "-", member.Assignment.Count == 0 ? "-" : string.Join(' ', member.Assignment));
-        }
-
-        ResultTable positions = new ResultTable("TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "AGE", "IN-FLIGHT", "MEMBER").AlignRight("PARTITION", "COMMITTED", "END", "LAG", "AGE", "IN-FLIGHT");
-        foreach (ConsumerGroupPosition position in group.Positions)
-        {
-            positions.Add(
-                position.Partition.Topic,
-                Text(position.Partition.Partition),
-                position.Committed is { } committed ? Text(committed) : "-",
-                position.Error is null ? Text(position.End) : "-",
-                position.Error is null ? Text(position.Lag) : "-",
-                position.Lag > 0 ? DurationText.Format(TimeSpan.FromSeconds(Math.Floor(position.LagAge.TotalSeconds))) : "-",
-                position.Error is null ? Text(position.InFlight) : "-",
-                position.Error ?? position.Member ?? "-");
-        }
-
+        ResultTable members = new ResultList<ConsumerGroupMember>(group.Members)
+            .Column("MEMBER", static member => member.Id)
+            .Column("INSTANCE", static member => member.InstanceId ?? "-")
+            .Column("HOST", static member => member.Host)
+            .Column("CLIENT", static member => member.Client ?? "-")
+            .Column("PARTITIONS", static member => member.Assignment.Count == 0 ? "-" : string.Join(' ', member.Assignment))
+            .ToTable();
+        ResultTable positions = new ResultList<ConsumerGroupPosition>(group.Positions)
+            .Column("TOPIC", static position => position.Partition.Topic)
+            .NumberColumn("PARTITION", static position => position.Partition.Partition)
+            .NumberColumn("COMMITTED", static position => position.Committed)
+            .RightColumn("END", static position => position.Error is null ? Text(position.End) : "-")
+            .RightColumn("LAG", static position => position.Error is null ? Text(position.Lag) : "-")
+            .RightColumn("AGE", static position => position.Lag > 0 ? DurationText.Format(TimeSpan.FromSeconds(Math.Floor(position.LagAge.TotalSeconds))) : "-")
+            .RightColumn("IN-FLIGHT", static position => position.Error is null ? Text(position.InFlight) : "-")
+            .Column("MEMBER", static position => position.Error ?? position.Member ?? "-")
+            .ToTable();
         return new CommandResult(ToJson(group), group.Members.Count > 0 ? [facts, members, positions] : [facts, positions]);
     }
 
-    public static CommandResult OfMoves(IReadOnlyList<PositionMove> moves)
-    {
-        ResultTable table = new ResultTable("PARTITION", "FROM", "TO").AlignRight("PARTITION", "FROM", "TO");
-        JsonArray list = [];
-        foreach (PositionMove move in moves)
-        {
-            table.Add(Text(move.Partition), move.From is { } from ? Text(from) : "-", Text(move.To));
-            list.Add((JsonNode)new JsonObject { ["partition"] = move.Partition, ["from"] = move.From, ["to"] = move.To });
-        }
-
-        return new CommandResult(new JsonObject { ["partitions"] = list }, table);
-    }
+    public static CommandResult OfMoves(IReadOnlyList<PositionMove> moves) =>
+        new ResultList<PositionMove>(moves)
+            .NumberColumn("PARTITION", static move => move.Partition)
+            .NumberColumn("FROM", static move => move.From)
+            .NumberColumn("TO", static move => move.To)
+            .ToResult(static move => new JsonObject { ["partition"] = move.Partition, ["from"] = move.From, ["to"] = move.To }, "partitions");
 
     private static JsonObject ToJson(ConsumerGroupDescription group) => new()
     {

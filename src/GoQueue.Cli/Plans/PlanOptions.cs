@@ -1,5 +1,6 @@
 using System.CommandLine;
 using GoQueue.Cli.Cluster;
+using GoQueue.Cli.Failures;
 using GoQueue.Cli.Hosting;
 using GoQueue.Cli.Output;
 using GoQueue.Contracts.V1;
@@ -21,6 +22,31 @@ internal sealed class PlanOptions
         command.Options.Add(options.plan);
         return options;
     }
+
+    /// <summary>Sends the request. Prints the plan after a dry run, and otherwise passes the response to <paramref name="applied"/>.</summary>
+    public async Task<ExitCode> RunAsync<TRequest, TResponse>(
+        Session session, TRequest request, Func<TRequest, CancellationToken, Task<TResponse>> send, Func<TResponse, Task> applied)
+        where TRequest : IPlannedRequest
+        where TResponse : IPlannedResponse
+    {
+        TResponse response = await send(Ask(session, request), session.Cancel);
+        if (!Show(session, response))
+        {
+            await applied(response);
+        }
+
+        return ExitCode.Ok;
+    }
+
+    /// <summary>The overload for a synchronous <paramref name="applied"/> callback.</summary>
+    public Task<ExitCode> RunAsync<TRequest, TResponse>(
+        Session session, TRequest request, Func<TRequest, CancellationToken, Task<TResponse>> send, Action<TResponse> applied)
+        where TRequest : IPlannedRequest
+        where TResponse : IPlannedResponse => RunAsync(session, request, send, response =>
+        {
+            applied(response);
+            return Task.CompletedTask;
+        });
 
     /// <summary>The request as the options say.</summary>
     public T Ask<T>(Session session, T request)
@@ -47,13 +73,11 @@ internal sealed class PlanOptions
             return false;
         }
 
-        ResultTable table = new("CHANGE", "CURRENT", "PLANNED");
-        foreach (PlannedChange change in found.Changes)
-        {
-            table.Add(change.What, change.HasFrom ? change.From : "-", change.HasTo ? change.To : "-");
-        }
-
-        session.Results.Write(new CommandResult(ClusterResult.Document(found), table));
+        session.Results.Write(new ResultList<PlannedChange>(found.Changes)
+            .Column("CHANGE", static change => change.What)
+            .Column("CURRENT", static change => change.HasFrom ? change.From : "-")
+            .Column("PLANNED", static change => change.HasTo ? change.To : "-")
+            .ToResult(ClusterResult.Document(found)));
         session.Notices.Say(
             found.Changes.Count == 0
                 ? "nothing would change"

@@ -64,13 +64,9 @@ internal static class SchemaCommands
             session => session.WithClientAsync(async client =>
             {
                 IReadOnlyList<string> problems = await client.Schemas.CheckAsync(input.Subject(session), input.Type(session), await input.ReadAsync(session), input.References(session), session.Cancel);
-                ResultTable table = new("PROBLEM");
-                foreach (string problem in problems)
-                {
-                    table.Add(problem);
-                }
-
-                session.Results.Write(new CommandResult(new JsonObject { ["compatible"] = problems.Count == 0, ["problems"] = new JsonArray([.. problems.Select(static one => (JsonNode)one)]) }, table));
+                session.Results.Write(new ResultList<string>(problems)
+                    .Column("PROBLEM", static problem => problem)
+                    .ToResult(new JsonObject { ["compatible"] = problems.Count == 0, ["problems"] = new JsonArray([.. problems.Select(static one => (JsonNode)one)]) }));
                 session.Notices.Say(problems.Count == 0 ? "compatible" : "not compatible");
                 return problems.Count == 0 ? ExitCode.Ok : ExitCode.Refused;
             }));
@@ -92,12 +88,13 @@ internal static class SchemaCommands
             session => session.WithClientAsync(async client =>
             {
                 IReadOnlyList<SchemaSubjectDescription> subjects = await client.Schemas.ListAsync(session.Find(prefix) ?? string.Empty, session.Cancel);
-                ResultTable table = new ResultTable("SUBJECT", "VERSIONS", "LATEST-ID", "TYPE", "COMPATIBILITY").AlignRight("LATEST-ID");
-                foreach (SchemaSubjectDescription subject in subjects)
-                {
-                    table.Add(subject.Name, string.Join(',', subject.Versions), Number(subject.LatestId), SchemaNames.Of(subject.Type), SchemaNames.Of(subject.Compatibility));
-                }
-
+                ResultTable table = new ResultList<SchemaSubjectDescription>(subjects)
+                    .Column("SUBJECT", static subject => subject.Name)
+                    .Column("VERSIONS", static subject => string.Join(',', subject.Versions))
+                    .NumberColumn("LATEST-ID", static subject => subject.LatestId)
+                    .Column("TYPE", static subject => SchemaNames.Of(subject.Type))
+                    .Column("COMPATIBILITY", static subject => SchemaNames.Of(subject.Compatibility))
+                    .ToTable();
                 JsonNode[] documents = [.. subjects.Select(static subject => new JsonObject
                 {
                     ["subject"] = subject.Name,
@@ -163,13 +160,11 @@ internal static class SchemaCommands
             session => session.WithClientAsync(async client =>
             {
                 SchemasDeleteRequest request = new() { Subject = session.Get(subject), Version = (int)(session.Get(version) ?? 0), Permanently = session.Get(permanent) };
-                SchemasDeleteResponse answer = await client.Schemas.DeleteAsync(plans.Ask(session, request), session.Cancel);
-                if (!PlanOptions.Show(session, answer))
-                {
-                    session.Notices.Say($"deleted: {session.Get(subject)} {string.Join(", ", answer.Versions)}");
-                }
-
-                return ExitCode.Ok;
+                return await plans.RunAsync(
+                    session,
+                    request,
+                    client.Schemas.DeleteAsync,
+                    answer => session.Notices.Say($"deleted: {session.Get(subject)} {string.Join(", ", answer.Versions)}"));
             }));
     }
 
@@ -201,12 +196,11 @@ internal static class SchemaCommands
                 }
 
                 SchemasSetCompatibilityRequest request = new() { Subject = session.Find(subject) ?? string.Empty, Compatibility = (SchemaCompatibility)(parsed ?? 0) };
-                if (!PlanOptions.Show(session, await client.Schemas.SetCompatibilityAsync(plans.Ask(session, request), session.Cancel)))
-                {
-                    session.Notices.Say("compatibility level set");
-                }
-
-                return ExitCode.Ok;
+                return await plans.RunAsync(
+                    session,
+                    request,
+                    client.Schemas.SetCompatibilityAsync,
+                    _ => session.Notices.Say("compatibility level set"));
             }));
     }
 

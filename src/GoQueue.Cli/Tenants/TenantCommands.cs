@@ -53,13 +53,14 @@ internal static class TenantCommands
         session => session.WithClientAsync(async client =>
         {
             IReadOnlyList<Tenant> all = await client.Tenants.ListAsync(session.Cancel);
-            ResultTable table = new("NAME", "TOPICS", "PARTITIONS", "GROUPS", "KEYS", "OPEN TRANSACTIONS");
-            foreach (Tenant tenant in all)
-            {
-                table.Add(tenant.Name, Text(tenant.TopicCount), Text(tenant.PartitionCount), Text(tenant.GroupCount), Text(tenant.KeyCount), Text(tenant.OpenTransactionCount));
-            }
-
-            session.Results.Write(new CommandResult(new JsonArray([.. all.Select(ClusterResult.Document)]), table));
+            session.Results.Write(new ResultList<Tenant>(all)
+                .Column("NAME", static tenant => tenant.Name)
+                .Column("TOPICS", static tenant => Text(tenant.TopicCount))
+                .Column("PARTITIONS", static tenant => Text(tenant.PartitionCount))
+                .Column("GROUPS", static tenant => Text(tenant.GroupCount))
+                .Column("KEYS", static tenant => Text(tenant.KeyCount))
+                .Column("OPEN TRANSACTIONS", static tenant => Text(tenant.OpenTransactionCount))
+                .ToResult(ClusterResult.Document));
             return ExitCode.Ok;
         }));
 
@@ -123,15 +124,11 @@ internal static class TenantCommands
                     }
                 }
 
-                return session.WithClientAsync(async cluster =>
-                {
-                    if (!PlanOptions.Show(session, await cluster.Tenants.ChangeQuotaAsync(plans.Ask(session, new TenantsSetQuotaRequest { Quota = quota }), session.Cancel)))
-                    {
-                        session.Notices.Say("quota set on all nodes; see `goqueue tenant usage`");
-                    }
-
-                    return ExitCode.Ok;
-                });
+                return session.WithClientAsync(cluster => plans.RunAsync(
+                    session,
+                    new TenantsSetQuotaRequest { Quota = quota },
+                    cluster.Tenants.ChangeQuotaAsync,
+                    _ => session.Notices.Say("quota set on all nodes; see `goqueue tenant usage`")));
             });
     }
 
@@ -144,15 +141,11 @@ internal static class TenantCommands
             group,
             command,
             CommandText.None,
-            session => session.WithClientAsync(async client =>
-            {
-                if (!PlanOptions.Show(session, await client.Tenants.DeleteAsync(plans.Ask(session, new TenantsDeleteRequest { Name = session.Get(name) }), session.Cancel)))
-                {
-                    session.Notices.Say($"tenant {session.Get(name)} deleted");
-                }
-
-                return ExitCode.Ok;
-            }));
+            session => session.WithClientAsync(client => plans.RunAsync(
+                session,
+                new TenantsDeleteRequest { Name = session.Get(name) },
+                client.Tenants.DeleteAsync,
+                _ => session.Notices.Say($"tenant {session.Get(name)} deleted"))));
     }
 
     private static string Text(int count) => count.ToString();

@@ -95,16 +95,13 @@ internal static class DeletedTopicCommands
         CommandText.None,
         session => session.WithClientAsync(async client =>
         {
-            ResultTable table = new ResultTable("NAME", "PARTITIONS", "DELETED", "RESTORABLE-UNTIL", "ID").AlignRight("PARTITIONS");
-            JsonArray list = [];
-            foreach (DeletedTopicDescription topic in await client.Admin.ListDeletedTopicsAsync(session.Cancel))
-            {
-                (long deleted, long until) = (topic.Deleted.ToUnixTimeMilliseconds(), topic.KeptUntil.ToUnixTimeMilliseconds());
-                table.Add(topic.Name, topic.Partitions.ToString(CultureInfo.InvariantCulture), InstantText.Format(deleted), InstantText.Format(until), topic.Id);
-                list.Add((JsonNode)new JsonObject { ["name"] = topic.Name, ["id"] = topic.Id, ["partitions"] = topic.Partitions, ["deletedMs"] = deleted, ["keptUntilMs"] = until });
-            }
-
-            session.Results.Write(new CommandResult(list, table));
+            session.Results.Write(new ResultList<DeletedTopicDescription>(await client.Admin.ListDeletedTopicsAsync(session.Cancel))
+                .Column("NAME", static topic => topic.Name)
+                .NumberColumn("PARTITIONS", static topic => topic.Partitions)
+                .Column("DELETED", static topic => InstantText.Format(topic.Deleted.ToUnixTimeMilliseconds()))
+                .Column("RESTORABLE-UNTIL", static topic => InstantText.Format(topic.KeptUntil.ToUnixTimeMilliseconds()))
+                .Column("ID", static topic => topic.Id)
+                .ToResult(static topic => new JsonObject { ["name"] = topic.Name, ["id"] = topic.Id, ["partitions"] = topic.Partitions, ["deletedMs"] = topic.Deleted.ToUnixTimeMilliseconds(), ["keptUntilMs"] = topic.KeptUntil.ToUnixTimeMilliseconds() }));
             return ExitCode.Ok;
         }));
 

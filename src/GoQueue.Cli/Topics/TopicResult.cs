@@ -9,26 +9,16 @@ namespace GoQueue.Cli.Topics;
 /// <summary>Topics as documents and tables.</summary>
 internal static class TopicResult
 {
-    public static CommandResult OfMany(IReadOnlyList<TopicDescription> topics)
-    {
-        ResultTable table = new ResultTable("NAME", "PARTITIONS", "REPLICAS", "CLEANUP", "RETENTION", "RETENTION-BYTES", "FLUSH").AlignRight("PARTITIONS", "REPLICAS");
-        JsonArray list = [];
-        foreach (TopicDescription topic in topics.OrderBy(topic => topic.Name, StringComparer.Ordinal))
-        {
-            TopicConfiguration settings = topic.Configuration;
-            list.Add((JsonNode)ToJson(topic));
-            table.Add(
-                topic.Name,
-                topic.Partitions.Count.ToString(CultureInfo.InvariantCulture),
-                Number(settings.ReplicationFactor),
-                Word(settings.Cleanup),
-                TopicSettingText.Duration(settings.Retention),
-                TopicSettingText.Size(settings.RetentionBytes),
-                Word(settings.Flush));
-        }
-
-        return new CommandResult(list, table);
-    }
+    public static CommandResult OfMany(IReadOnlyList<TopicDescription> topics) =>
+        new ResultList<TopicDescription>(topics.OrderBy(topic => topic.Name, StringComparer.Ordinal))
+            .Column("NAME", static topic => topic.Name)
+            .NumberColumn("PARTITIONS", static topic => topic.Partitions.Count)
+            .NumberColumn("REPLICAS", static topic => topic.Configuration.ReplicationFactor)
+            .Column("CLEANUP", static topic => Word(topic.Configuration.Cleanup))
+            .Column("RETENTION", static topic => TopicSettingText.Duration(topic.Configuration.Retention))
+            .Column("RETENTION-BYTES", static topic => TopicSettingText.Size(topic.Configuration.RetentionBytes))
+            .Column("FLUSH", static topic => Word(topic.Configuration.Flush))
+            .ToResult(ToJson);
 
     public static CommandResult OfOne(TopicDescription topic)
     {
@@ -44,19 +34,15 @@ internal static class TopicResult
             facts.Add(setting.Name, value, defaultValue == value ? string.Empty : defaultValue);
         }
 
-        ResultTable partitions = new ResultTable("PARTITION", "LEADER", "EPOCH", "REPLICAS", "IN-SYNC", "ELIGIBLE", "KEY-HASHES").AlignRight("PARTITION", "EPOCH");
-        foreach (PartitionDescription partition in topic.Partitions)
-        {
-            partitions.Add(
-                partition.Index.ToString(CultureInfo.InvariantCulture),
-                partition.Leader.Length == 0 ? "none" : partition.Leader,
-                partition.LeaderEpoch.ToString(CultureInfo.InvariantCulture),
-                Nodes(partition.Replicas),
-                Nodes(partition.InSync),
-                Nodes(partition.EligibleLeaders),
-                string.Create(CultureInfo.InvariantCulture, $"{partition.FirstHash:x8}-{partition.LastHash:x8}"));
-        }
-
+        ResultTable partitions = new ResultList<PartitionDescription>(topic.Partitions)
+            .NumberColumn("PARTITION", static partition => partition.Index)
+            .Column("LEADER", static partition => partition.Leader.Length == 0 ? "none" : partition.Leader)
+            .NumberColumn("EPOCH", static partition => partition.LeaderEpoch)
+            .Column("REPLICAS", static partition => Nodes(partition.Replicas))
+            .Column("IN-SYNC", static partition => Nodes(partition.InSync))
+            .Column("ELIGIBLE", static partition => Nodes(partition.EligibleLeaders))
+            .Column("KEY-HASHES", static partition => string.Create(CultureInfo.InvariantCulture, $"{partition.FirstHash:x8}-{partition.LastHash:x8}"))
+            .ToTable();
         return new CommandResult(ToJson(topic), facts, partitions);
     }
 
@@ -99,8 +85,6 @@ internal static class TopicResult
     private static string Nodes(IReadOnlyList<string> nodes) => nodes.Count == 0 ? "-" : string.Join(',', nodes);
 
     private static JsonArray Array(IReadOnlyList<string> nodes) => [.. nodes.Select(node => (JsonNode)JsonValue.Create(node))];
-
-    private static string Number(int? value) => value?.ToString(CultureInfo.InvariantCulture) ?? "-";
 
     private static string Word<T>(T? value)
         where T : struct, Enum => value?.ToString().ToLowerInvariant() ?? "-";

@@ -12,19 +12,17 @@ internal static class TraceTables
     /// <summary>Characters of the drawn line.</summary>
     private const int LineWidth = 24;
 
-    public static CommandResult OfMany(TraceReport found)
-    {
-        ResultTable table = new ResultTable("LAST-EVENT", "STATUS", "DURATION", "TOPIC", "PARTITION", "OFFSET", "KEY", "TRACE")
-            .AlignRight("DURATION", "PARTITION", "OFFSET");
-        foreach (RecordedMessage message in found.Messages)
-        {
-            table.Add(
-                InstantText.Format(message.Steps[^1].Time.ToUnixTimeMilliseconds()), Word(message.Status), DurationText.Format(message.Duration), message.Topic, Text(message.Partition), Text(message.Offset),
-                message.Key ?? "-", message.TraceId);
-        }
-
-        return new CommandResult(ToJson(found), table);
-    }
+    public static CommandResult OfMany(TraceReport found) =>
+        new ResultList<RecordedMessage>(found.Messages)
+            .Column("LAST-EVENT", static message => InstantText.Format(message.Steps[^1].Time.ToUnixTimeMilliseconds()))
+            .Column("STATUS", static message => Word(message.Status))
+            .RightColumn("DURATION", static message => DurationText.Format(message.Duration))
+            .Column("TOPIC", static message => message.Topic)
+            .NumberColumn("PARTITION", static message => message.Partition)
+            .NumberColumn("OFFSET", static message => message.Offset)
+            .Column("KEY", static message => message.Key ?? "-")
+            .Column("TRACE", static message => message.TraceId)
+            .ToResult(ToJson(found));
 
     /// <summary>A table of facts and a timeline for each.</summary>
     public static CommandResult OfLives(TraceReport found) => new(ToJson(found), [.. found.Messages.SelectMany(static message => new[] { Facts(message), Timeline(message) })]);

@@ -63,14 +63,10 @@ internal static class TransactionCommands
             new CommandText(
                 "The transaction has no effect, and the messages that it blocked become readable.",
                 ("goqueue txn abort billing-1", "unblock consumers without waiting for the timeout")),
-            session => session.WithClientAsync(async client =>
-            {
-                if (!PlanOptions.Show(session, await client.Transactions.AbortAsync(plans.Ask(session, new TransactionsCancelRequest { TransactionalId = session.Get(id) }), session.Cancel)))
-                {
-                    session.Notices.Say($"transaction {session.Get(id)} aborted");
-                }
-
-                return ExitCode.Ok;
-            }));
+            session => session.WithClientAsync(client => plans.RunAsync(
+                session,
+                new TransactionsCancelRequest { TransactionalId = session.Get(id) },
+                client.Transactions.AbortAsync,
+                _ => session.Notices.Say($"transaction {session.Get(id)} aborted"))));
     }
 }

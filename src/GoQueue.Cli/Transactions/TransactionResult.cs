@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json.Nodes;
 using GoQueue.Cli.Output;
 using GoQueue.Cli.Values;
@@ -9,18 +8,15 @@ namespace GoQueue.Cli.Transactions;
 /// <summary>Transactions as documents and tables. The documents have the names of the REST interface.</summary>
 internal static class TransactionResult
 {
-    public static CommandResult OfMany(IReadOnlyList<OpenTransaction> transactions)
-    {
-        ResultTable table = new ResultTable("ID", "STATE", "AGE", "TIMEOUT", "CLIENT", "PARTITIONS").AlignRight("AGE", "TIMEOUT", "PARTITIONS");
-        JsonArray list = [];
-        foreach (OpenTransaction one in transactions)
-        {
-            table.Add(one.TransactionalId, Word(one.Stage), AgeOf(one), DurationText.Format(one.Timeout), Host(one), Text(one.Partitions.Count));
-            list.Add((JsonNode)ToJson(one));
-        }
-
-        return new CommandResult(list, table);
-    }
+    public static CommandResult OfMany(IReadOnlyList<OpenTransaction> transactions) =>
+        new ResultList<OpenTransaction>(transactions)
+            .Column("ID", static one => one.TransactionalId)
+            .Column("STATE", static one => Word(one.Stage))
+            .RightColumn("AGE", AgeOf)
+            .RightColumn("TIMEOUT", static one => DurationText.Format(one.Timeout))
+            .Column("CLIENT", Host)
+            .NumberColumn("PARTITIONS", static one => one.Partitions.Count)
+            .ToResult(ToJson);
 
     public static CommandResult OfOne(OpenTransaction one)
     {
@@ -36,13 +32,12 @@ internal static class TransactionResult
             return new CommandResult(ToJson(one), facts);
         }
 
-        ResultTable partitions = new ResultTable("TOPIC", "PARTITION", "LAST-STABLE", "BLOCKED")
-            .AlignRight("PARTITION", "LAST-STABLE", "BLOCKED");
-        foreach (TransactionPartitionState partition in one.Partitions)
-        {
-            partitions.Add(partition.Topic, Text(partition.Partition), partition.ReadableTo is { } end ? Text(end) : "-", partition.MessagesBehind is { } behind ? Text(behind) : "-");
-        }
-
+        ResultTable partitions = new ResultList<TransactionPartitionState>(one.Partitions)
+            .Column("TOPIC", static partition => partition.Topic)
+            .NumberColumn("PARTITION", static partition => partition.Partition)
+            .NumberColumn("LAST-STABLE", static partition => partition.ReadableTo)
+            .NumberColumn("BLOCKED", static partition => partition.MessagesBehind)
+            .ToTable();
         return new CommandResult(ToJson(one), [facts, partitions]);
     }
 
@@ -70,6 +65,4 @@ internal static class TransactionResult
     private static string Host(OpenTransaction one) => one.ClientHost.Length > 0 ? one.ClientHost : "-";
 
     private static string Word(TransactionStage stage) => stage.ToString().ToLowerInvariant();
-
-    private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 }
