@@ -27,8 +27,10 @@ internal static class TopicSettings
 
     public static async Task<ExitCode> SetAsync(Session session, GoQueueClient client, string topic, IEnumerable<string> pairs)
     {
-        TopicDescription altered = await client.Admin.AlterTopicAsync(topic, TopicSettingText.Parse(pairs), null, session.Cancel);
+        TopicConfiguration changes = TopicSettingText.Parse(pairs);
+        TopicDescription altered = await client.Admin.AlterTopicAsync(topic, changes, null, session.Cancel);
         session.Notices.Say($"topic {altered.Name} updated to version {altered.Version}");
+        TopicCommands.ReportDurations(session, changes, altered);
         return ExitCode.Ok;
     }
 

@@ -4,6 +4,7 @@ using GoQueue.Cli.Failures;
 using GoQueue.Cli.Hosting;
 using GoQueue.Cli.Output;
 using GoQueue.Cli.Plans;
+using GoQueue.Cli.Values;
 using GoQueue.Client;
 using GoQueue.Contracts.V1;
 using ErrorCode = GoQueue.Core.ErrorCode;
@@ -57,6 +58,7 @@ internal static class TopicCommands
                 {
                     TopicDescription created = await client.Admin.CreateTopicAsync(topic, (int)(session.Get(partitions) ?? 0), configuration, session.Cancel);
                     Report(session, created, $"topic {topic} created with {Count(created.Partitions.Count, "partition")}");
+                    ReportDurations(session, configuration, created);
                 }
                 catch (GoQueueException e) when (e.Code == ErrorCode.TopicAlreadyExists)
                 {
@@ -144,6 +146,7 @@ internal static class TopicCommands
                     ? client.Admin.AlterTopicAsync(new Plan { Id = choice.Plan }, session.Get(name), changes, session.Cancel)
                     : client.Admin.AlterTopicAsync(session.Get(name), changes, session.Get(expected), session.Cancel));
                 Report(session, altered, $"topic {altered.Name} updated to version {altered.Version}");
+                ReportDurations(session, changes, altered);
                 return ExitCode.Ok;
             }));
     }
@@ -191,6 +194,18 @@ internal static class TopicCommands
         if (session.Format != OutputFormat.Table)
         {
             session.Results.Write(TopicResult.OfOne(topic));
+        }
+    }
+
+    /// <summary>Prints the value that the server stored for each duration in <paramref name="requested"/>.</summary>
+    internal static void ReportDurations(Session session, TopicConfiguration requested, TopicDescription topic)
+    {
+        foreach (TopicSetting setting in TopicSettingTable.All)
+        {
+            if (setting.GetDuration(requested) is not null && setting.GetDuration(topic.Configuration) is { } stored)
+            {
+                session.Notices.Say($"{setting.Name} set to {DurationWords.Format(stored)}");
+            }
         }
     }
 

@@ -33,6 +33,9 @@ internal sealed record TopicSetting(string Key, string Name)
     /// <summary>Formats the value for a table.</summary>
     public required Func<TopicConfiguration, string> Format { get; init; }
 
+    /// <summary>Returns the value of a duration setting, and null for every other type.</summary>
+    public Func<TopicConfiguration, TimeSpan?> GetDuration { get; init; } = static _ => null;
+
     /// <summary>A second key for <c>--config</c>, with its own parser if the unit differs.</summary>
     public (string Key, Parser? Parse)? Alias { get; init; }
 
@@ -47,6 +50,7 @@ internal sealed record TopicSetting(string Key, string Name)
             Parse = (settings, typed, value) => set(settings, ParseMillis(typed, value, unlimited)),
             ToJson = settings => (long?)get(settings)?.TotalMilliseconds, // an infinite TimeSpan is -1 ms
             Format = settings => TopicSettingText.Duration(get(settings)),
+            GetDuration = get,
         };
 
     public static TopicSetting Size(
@@ -139,7 +143,7 @@ internal sealed record TopicSetting(string Key, string Name)
 
         return DurationText.TryParse(value, out TimeSpan duration)
             ? duration
-            : throw Invalid(key, value, "whole milliseconds" + (unlimited ? " or -1 for unlimited" : string.Empty));
+            : throw Invalid(key, value, $"whole milliseconds{(unlimited ? ", -1 for unlimited," : null)} or {DurationText.Expected}");
     }
 
     private static CommandFailure Invalid(string key, string value, string expected) =>

@@ -36,6 +36,24 @@ public sealed class TopicTests(RunningBroker broker) : IClassFixture<RunningBrok
     }
 
     [Fact]
+    public async Task Durations_that_were_set_are_printed_with_full_unit_names()
+    {
+        string topic = broker.NewTopicName();
+
+        Assert.Equal(
+            ["retention set to 6 minutes", "visibility set to 1 hour 30 minutes"],
+            await DurationsAsync("topic", "create", topic, "--retention", "6m", "--visibility", "90m", "--max-attempts", "4"));
+        Assert.Equal(
+            ["retention set to unlimited", "retry-backoff set to 1 second 500 milliseconds", "deduplication-window set to 0 seconds"],
+            await DurationsAsync(
+                "topic", "alter", topic, "--retention", "-1", "--config", "retryBackoffMs=1500", "--deduplication-window", "0"));
+        Assert.Equal(["retention set to 2 days"], await DurationsAsync("config", "set", "--topic", topic, "retentionHours=48"));
+        Assert.Empty(await DurationsAsync("topic", "create", topic, "--retention", "1d", "--if-not-exists"));
+
+        async Task<string[]> DurationsAsync(params string[] command) => (await broker.RunAsync(command)).Error.TrimEnd().Split('\n')[1..];
+    }
+
+    [Fact]
     public async Task The_busiest_topics_stand_first_with_their_messages_of_the_last_hour()
     {
         foreach ((string topic, string count) in new[] { ("ranked-a", "1"), ("ranked-b", "3"), ("ranked-c", "2") })
