@@ -161,5 +161,5 @@ ci: ## exactly what CI runs: lint, test, acceptance
 	@.ci/run
 
 clean: ## remove build output and scratch data (never ./data)
-	@rm -rf bin dist console/dist .judges .bench .demo .chaos .upgrade TestResults BenchmarkDotNet.Artifacts
+	@rm -rf bin dist console/dist console/dist-types .judges .bench .demo .chaos .upgrade TestResults BenchmarkDotNet.Artifacts
 	@find src tests chaos console -type d \( -name bin -o -name obj -o -name node_modules -o -name TestResults \) -prune -exec rm -rf {} +

@@ -1,322 +1,74 @@
-/** Answers of the node, as far as the console reads them. */
+/**
+ * The response types of the REST API. `npm run check` generates their source from tests/contracts/openapi.json.
+ * The import is erased at build time, so the build needs neither the generator nor that file.
+ */
+import type { components } from '../dist-types/openapi';
 
-export interface Session {
-  node: string;
-  version: string;
-  authentication: boolean;
-  user?: string;
-  tenant?: string;
-  admin: boolean;
-  roles: string[];
-  cluster: string[];
-  console: 'read' | 'write' | 'off';
-}
+type Schemas = components['schemas'];
 
-export interface ClusterInfo {
-  clusterId: string | null;
-  node: string;
-  controller: string | null;
-  brokers: number;
-  topics: number;
-  partitions: number;
-}
+type Populated<T> = T extends object ? { [K in keyof T]-?: Populated<T[K]> } : Exclude<T, 'unspecified'>;
 
-export interface Health {
-  healthy: boolean;
-  hasController: boolean;
-  fencedBrokers: string[];
-  offlinePartitions: number;
-  underMinInSyncPartitions: number;
-  underReplicatedPartitions: number;
-  reassigningPartitions: number;
-  problems: string[];
-  noControllerSinceMs: number | null;
-  fencedBrokersSinceMs: number | null;
-  offlineSinceMs: number | null;
-  underMinInSyncSinceMs: number | null;
-  underReplicatedSinceMs: number | null;
-}
+/** A protobuf message as JSON. The server writes every field, with null for an unset optional field, and sets every enum. */
+export type Proto<Name extends keyof Schemas> = Populated<Schemas[Name]>;
 
-export interface Broker {
-  node: string;
-  state: 'online' | 'fenced' | 'stopping';
-  draining: boolean;
-  controller: boolean;
-  quorumRole: string | null;
-  replicas: number;
-  leaders: number;
-  rack: string | null;
-  httpEndpoint: string;
-  version: string | null;
-  diskFreeBytes: number | null;
-  diskBytes: number | null;
-}
+/** The description allows numbers as strings, and null for optional fields. The server writes numbers, and omits such fields. */
+type AsWritten<T> = number extends T
+  ? Exclude<T, string>
+  : T extends object
+    ? { [K in keyof T]: AsWritten<undefined extends T[K] ? Exclude<T[K], null> : T[K]> }
+    : T;
 
-export interface PartitionStatus {
-  topic: string;
-  partition: number;
-  leader: string | null;
-  replicas: string[];
-  inSync: string[];
-  minInSync: number;
-  underReplicated: boolean;
-  underMinInSync: boolean;
-}
+/** A response that is not a protobuf message. */
+export type Json<Name extends keyof Schemas> = AsWritten<Schemas[Name]>;
 
-export interface Partitions {
-  partitions: PartitionStatus[];
-  nextPageToken: string;
-  total: number;
-}
+/** Replaces the types of fields that the description states imprecisely. The fields must exist in the description. */
+export type Refine<T, Fields extends { [K in keyof Fields]: K extends keyof T ? unknown : never }> = Omit<T, keyof Fields> & Fields;
 
-export interface TopicStats {
-  name: string;
-  id: string;
-  createdMs: number;
-  partitions: number;
-  replicationFactor: number;
-  cleanupPolicy: string;
-  retentionMs: number;
-  offline: number;
-  underMinInSync: number;
-  underReplicated: number;
-  messages: number | null;
-  sizeBytes: number | null;
-  oldestMs: number | null;
-  /** In the order "busy". */
-  lastHourMessages?: number;
-  /** In the order "idle"; absent when nothing is kept. */
-  lastUsedMs?: number;
-}
+export type Session = Refine<Json<'SessionAnswer'>, { console: 'read' | 'write' | 'off' }>;
+export type ClusterInfo = Proto<'GetClusterResponse'>;
+export type Health = Proto<'GetClusterHealthResponse'>;
+export type Broker = Proto<'Broker'>;
+export type PartitionStatus = Proto<'PartitionStatus'>;
+export type Partitions = Proto<'ListPartitionsResponse'>;
+export type Rates = Json<'RatesAnswer'>;
 
-export interface TopicPage {
-  topics: TopicStats[];
-  nextPageToken?: string;
-  total: number;
-  unmeasured: number;
-}
+export type TopicStats = Refine<Json<'TopicStatsAnswer'>['topics'][number], Record<'messages' | 'sizeBytes' | 'oldestMs', number | null>>;
+export type TopicPage = Refine<Json<'TopicStatsAnswer'>, { topics: TopicStats[]; unmeasured: number }>;
+export type DeletedTopic = Proto<'DeletedTopic'>;
 
-export interface DeletedTopic {
-  name: string;
-  id: string;
-  partitions: number;
-  deletedMs: number;
-  keptUntilMs: number;
-}
-
-export interface Topic {
-  name: string;
-  id: string;
-  version: number;
-  createdMs: number;
-  settings: Record<string, string | number | boolean>;
-  /** What a topic gets that is created now. */
-  defaults?: Topic['settings'];
-  partitions: { partition: number; leader: string | null; replicas: string[]; inSync: string[]; eligibleLeaders: string[]; leaderEpoch: number }[];
-}
+/** The console shows and edits whichever settings the server returns. */
+type TopicSettings = Record<string, string | number | boolean>;
+export type Topic = Refine<Json<'TopicAnswer'>, { settings: TopicSettings; defaults?: TopicSettings }>;
 
 export type HeaderValue = string | null | { $base64: string };
+export type Message = Refine<
+  Json<'BrowseAnswer'>['messages'][number],
+  { key?: string | null; value?: string | null; headers: Record<string, HeaderValue | HeaderValue[]> }
+>;
+export type Browsed = Refine<Json<'BrowseAnswer'>, { messages: Message[] }>;
+export type MessageInGroup = Refine<
+  Json<'MessageStateAnswer'>['groups'][number],
+  { state: 'waiting' | 'in-work' | 'retrying' | 'done' | 'unknown' }
+>;
+export type MessageState = Refine<
+  Json<'MessageStateAnswer'>,
+  { state: 'readable' | 'scheduled' | 'expired' | 'removed' | 'beyond' | 'undecided' | 'aborted' | 'missing'; groups: MessageInGroup[] }
+>;
 
-export interface Message {
-  partition: number;
-  offset: number;
-  timestamp: number;
-  key?: string | null;
-  keyBase64?: string;
-  value?: string | null;
-  valueBase64?: string;
-  valueSize: number;
-  truncated: boolean;
-  headers: Record<string, HeaderValue | HeaderValue[]>;
-  priority: string;
-}
+export type GroupSummary = Proto<'GroupSummary'>;
+export type GroupPartition = Proto<'GroupPartition'>;
+export type Group = Proto<'GroupsDescribeResponse'>;
+export type Lease = Json<'LeasesAnswer'>['leases'][number];
+export type PositionChange = Proto<'PositionChange'>;
 
-export interface Browsed {
-  messages: Message[];
-  searched: number;
-  left: number;
-  cursor: string | null;
-  unread: { partition: number; detail: string }[];
-}
+export type LetterReason = Refine<Json<'LetterReasonsAnswer'>['reasons'][number], { letters: number; lastMs: number }>;
+export type LetterReasons = Refine<Json<'LetterReasonsAnswer'>, { reasons: LetterReason[] }>;
+export type Redrive = Proto<'Redrive'>;
 
-export interface GroupSummary {
-  group: string;
-  type: 'exclusive' | 'shared';
-  state: 'empty' | 'stable' | 'rebalancing' | 'paused';
-  memberCount: number;
-}
+export type TraceEvent = Proto<'TraceEvent'>;
+export type Trace = Proto<'MessageTrace'>;
+export type Traces = Proto<'TracesGetResponse'>;
 
-export interface GroupPartition {
-  topic: string;
-  partition: number;
-  member: string | null;
-  committed: number | null;
-  end: number;
-  lag: number;
-  lagSeconds: number;
-  inFlight: number;
-  error: string | null;
-}
-
-export interface Group {
-  group: string;
-  type: 'exclusive' | 'shared';
-  state: GroupSummary['state'];
-  order: string;
-  coordinator: string | null;
-  lastRebalance: string | null;
-  lastRebalanceMs: number | null;
-  members: { member: string; instanceId: string | null; clientHost: string; client: string | null; topics: string[]; assignment: { topic: string; partition: number }[] }[];
-  partitions: GroupPartition[];
-}
-
-export interface Lease {
-  topic: string;
-  partition: number;
-  offset: number;
-  messages: number;
-  consumer: string;
-  attempt: number;
-  msLeft?: number;
-  receipt?: string;
-}
-
-export interface PositionChange {
-  partition: number;
-  from: number | null;
-  to: number;
-}
-
-export interface LetterReason {
-  reason: string;
-  group: string;
-  source?: string;
-  letters: number;
-  firstMs: number;
-  lastMs: number;
-  example: { partition: number; offset: number };
-}
-
-export interface LetterReasons {
-  topic: string;
-  reasons: LetterReason[];
-  ends: number[];
-  left: number;
-}
-
-export interface Redrive {
-  id: number;
-  topic: string;
-  state: 'planned' | 'running' | 'paused' | 'done' | 'cancelled' | 'failed';
-  letters: number;
-  targets: { topic: string; letters: number }[];
-  sent: number;
-  left: number;
-  tooOften: number;
-  unread: number;
-  rate: number | null;
-  choice: string;
-  error: string | null;
-  user: string;
-  changedMs: number;
-  discard: boolean;
-}
-
-export interface MessageInGroup {
-  group: string;
-  state: 'waiting' | 'in-work' | 'retrying' | 'done' | 'unknown';
-  paused: boolean;
-  consumer?: string;
-  attempt?: number;
-  leaseMsLeft?: number;
-  retryAt?: number;
-  skippedAt?: number;
-  skippedBy?: string;
-  detail?: string;
-}
-
-export interface MessageState {
-  state: 'readable' | 'scheduled' | 'expired' | 'removed' | 'beyond' | 'undecided' | 'aborted' | 'missing';
-  logStartOffset: number;
-  highWatermark: number;
-  deliverAt?: number;
-  expiredAt?: number;
-  groups: MessageInGroup[];
-}
-
-export interface TraceEvent {
-  timeMs: number;
-  step: string;
-  node: string | null;
-  topic: string;
-  partition: number;
-  offset: number;
-  group: string | null;
-  consumer: string | null;
-  attempt: number | null;
-  reason: string | null;
-  untilMs: number | null;
-}
-
-export interface Trace {
-  traceId: string;
-  topic: string;
-  partition: number;
-  offset: number;
-  status: string;
-  startedMs: number;
-  durationMs: number;
-  key: string | null;
-  events: TraceEvent[];
-}
-
-export interface Traces {
-  messages: Trace[];
-  silentNodes: string[];
-}
-
-export interface Tenant {
-  name: string;
-  topicCount: number;
-  partitionCount: number;
-  groupCount: number;
-  keyCount: number;
-}
-
-export interface QuotaUse {
-  publishedBytesPerSecond?: number | null;
-  readBytesPerSecond?: number | null;
-  requestsPerSecond?: number | null;
-  connections?: number | null;
-  topics?: number | null;
-  partitions?: number | null;
-  storedBytes?: number | null;
-  openTransactions?: number | null;
-  delayedMessages?: number | null;
-}
-
-/** Whose it is says one of the first three. */
-export interface Quota {
-  tenant?: string | null;
-  user?: string | null;
-  client?: string | null;
-  publishBytesPerSecond?: number | null;
-  readBytesPerSecond?: number | null;
-  requestsPerSecond?: number | null;
-  maxConnections?: number | null;
-  maxTopics?: number | null;
-  maxPartitions?: number | null;
-  maxStoredBytes?: number | null;
-  maxOpenTransactions?: number | null;
-  maxDelayedMessages?: number | null;
-  used?: QuotaUse | null;
-}
-
-export interface Rates {
-  node: string;
-  diskFreeBytes: number;
-  diskBytes: number;
-  endMs: number;
-  stepMs: number;
-  series: Record<string, number[]>;
-}
+export type Tenant = Proto<'Tenant'>;
+export type QuotaUse = Schemas['QuotaUse'];
+export type Quota = Refine<Schemas['Quota'], { used?: QuotaUse | null }>;

@@ -1,23 +1,12 @@
 import { call } from '../api';
 import { useLive } from '../live';
+import type { Json } from '../model';
 import { Empty, Loaded, Said, State, Time } from '../ui/basics';
 import { Table } from '../ui/table';
 
-export interface AuditEntry {
-  time: string;
-  user: string;
-  address?: string;
-  act: string;
-  on: string[];
-  changes?: { what: string; from: string | null; to: string | null }[];
-  result: string;
-  count?: number;
-}
+export type AuditEntry = Audit['entries'][number];
 
-export interface Audit {
-  recorded: boolean;
-  entries: AuditEntry[];
-}
+export type Audit = Json<'AuditAnswer'>;
 
 export function AuditScreen({ node }: { node: string }) {
   const live = useLive('audit', (signal) => call<Audit>('v1/admin/audit?limit=200', { signal }));

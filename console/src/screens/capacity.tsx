@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import { call } from '../api';
 import { bytes, count, duration } from '../format';
 import { useLive } from '../live';
-import type { Quota, QuotaUse, Rates, Session, Tenant, TopicStats } from '../model';
+import type { Proto, Quota, QuotaUse, Rates, Session, Tenant, TopicStats } from '../model';
 import { Empty, Facts, Field, Loaded, State, Time } from '../ui/basics';
 import { Dialog } from '../ui/dialog';
 import { type Plannable, Planned } from '../ui/plan';
@@ -89,7 +89,7 @@ function Disk() {
 
 function Tenants({ session }: { session: Session }) {
   const live = useLive('tenants', async (signal) => {
-    const [tenants, quotas] = await Promise.all([call<{ tenants?: Tenant[] }>('v1/tenants', { signal }), call<{ quotas?: Quota[] }>('v1/quotas', { signal })]);
+    const [tenants, quotas] = await Promise.all([call<Proto<'TenantsListResponse'>>('v1/tenants', { signal }), call<Proto<'TenantsListQuotasResponse'>>('v1/quotas', { signal })]);
     return { tenants: tenants.tenants ?? [], quotas: quotas.quotas ?? [] };
   }, 10_000);
   const [changed, setChanged] = useState<Quota>();

@@ -2,28 +2,16 @@ import { useState } from 'preact/hooks';
 import { address, call, part } from '../api';
 import { bytes, count, duration, several } from '../format';
 import { useLive } from '../live';
-import type { Broker, Partitions, Session } from '../model';
+import type { Broker, Partitions, Proto, Session } from '../model';
 import { changed, go, link, type Route } from '../route';
 import { Empty, Field, Loaded, Search, State } from '../ui/basics';
 import { Act, Dialog } from '../ui/dialog';
 import { PlanDialog } from '../ui/plan';
 import { Table } from '../ui/table';
 
-interface Move {
-  topic: string;
-  partition: number;
-  from: string[];
-  to: string[];
-}
+type Move = Proto<'ReplicaMove'>;
 
-interface Moves {
-  total: number;
-  done: number;
-  bytesPerSecond: number;
-  moving: { topic: string; partition: number; target: string[]; adding: string[] }[];
-  bytesLeft: number | null;
-  secondsLeft: number | null;
-}
+type Moves = Proto<'Reassignment'>;
 
 const filters: [string, string][] = [
   ['', 'All partitions'],
@@ -39,7 +27,7 @@ export function ClusterScreen({ route, session }: { route: Route; session: Sessi
   const where = address('v1/admin/partitions', { ...(filter ? { [filter]: true } : {}), topic, pageSize, pageToken: after });
   const partitions = useLive(where, (signal) => call<Partitions>(where, { signal }));
   const nodes = useLive('nodes', async (signal) => {
-    const [brokers, moves] = await Promise.all([call<{ brokers: Broker[] }>('v1/admin/brokers', { signal }), call<Moves>('v1/admin/reassignments', { signal })]);
+    const [brokers, moves] = await Promise.all([call<Proto<'ListBrokersResponse'>>('v1/admin/brokers', { signal }), call<Moves>('v1/admin/reassignments', { signal })]);
     return { brokers: brokers.brokers, moves };
   });
   const [plan, setPlan] = useState<Move[]>();
@@ -53,7 +41,7 @@ export function ClusterScreen({ route, session }: { route: Route; session: Sessi
           <button type="button" onClick={() => ask('leaders')}>Balance leaders</button>
           <Act
             name="Rebalance partitions"
-            act={async () => setPlan((await call<{ moves: Move[] }>('v1/admin/reassignments/plan', { method: 'POST', body: {} })).moves)}
+            act={async () => setPlan((await call<Proto<'PlanReassignmentResponse'>>('v1/admin/reassignments/plan', { method: 'POST', body: {} })).moves)}
           />
         </span>}
       </div>

@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import { call, part } from '../api';
 import { count } from '../format';
 import { useLive } from '../live';
-import type { DeletedTopic, Session, Topic } from '../model';
+import type { DeletedTopic, Proto, Session, Topic } from '../model';
 import { go, link } from '../route';
 import { Field, Time } from '../ui/basics';
 import { Act, Dialog } from '../ui/dialog';
@@ -10,7 +10,7 @@ import { Table } from '../ui/table';
 
 /** What can be brought back. Nothing is shown while there is nothing. */
 export function DeletedTopics({ session }: { session: Session }) {
-  const live = useLive('v1/deleted-topics', (signal) => call<{ topics?: DeletedTopic[] }>('v1/deleted-topics', { signal }), 10_000);
+  const live = useLive('v1/deleted-topics', (signal) => call<Proto<'ListDeletedTopicsResponse'>>('v1/deleted-topics', { signal }), 10_000);
   const [chosen, setChosen] = useState<DeletedTopic>();
   const topics = live.data?.topics ?? [];
   if (topics.length === 0) return null;

@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import { call, part } from '../api';
 import { count, duration, several } from '../format';
 import { useLive } from '../live';
-import type { Group, GroupPartition, Lease, Session } from '../model';
+import type { Group, GroupPartition, Json, Lease, Session } from '../model';
 import { go, link } from '../route';
 import { Empty, Facts, Loaded, Said, Time } from '../ui/basics';
 import { Act } from '../ui/dialog';
@@ -15,7 +15,7 @@ export function GroupScreen({ name, session }: { name: string; session: Session 
   const path = `v1/groups/${part(name)}`;
   const live = useLive(path, async (signal) => {
     const group = await call<Group>(path, { signal });
-    const leases = group.partitions.some((partition) => partition.inFlight > 0) ? (await call<{ leases: Lease[] }>(`${path}/leases`, { signal })).leases : [];
+    const leases = group.partitions.some((partition) => partition.inFlight > 0) ? (await call<Json<'LeasesAnswer'>>(`${path}/leases`, { signal })).leases : [];
     return { group, leases };
   });
   const [open, setOpen] = useState<'pause' | 'reset' | 'delete'>();

@@ -1,7 +1,7 @@
 import { address, call } from '../api';
 import { bytes, count, duration, several } from '../format';
 import { useLive } from '../live';
-import type { Broker, ClusterInfo, Health, Partitions, Rates, Session } from '../model';
+import type { Broker, ClusterInfo, Health, Partitions, Proto, Rates, Session } from '../model';
 import { link } from '../route';
 import { Copy, Facts, Icon, Loaded, type Mood, Notice, State, Time } from '../ui/basics';
 import { Chart } from '../ui/chart';
@@ -60,8 +60,8 @@ async function look(signal: AbortSignal): Promise<Picture> {
   const [health, cluster, brokers, quorum, audit] = await Promise.all([
     call<Health>('v1/admin/health', { signal }),
     call<ClusterInfo>('v1/admin/cluster', { signal }),
-    call<{ brokers: Broker[] }>('v1/admin/brokers', { signal }),
-    call<{ members: { node: string; lastContactMs: number | null }[] }>('v1/admin/quorum', { signal }),
+    call<Proto<'ListBrokersResponse'>>('v1/admin/brokers', { signal }),
+    call<Proto<'Quorum'>>('v1/admin/quorum', { signal }),
     call<Audit>('v1/admin/audit?limit=10', { signal }).catch((): Audit => ({ recorded: false, entries: [] })), // for admins only
   ]);
   const harmed: Harm[] = [];

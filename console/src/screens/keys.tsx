@@ -2,28 +2,16 @@ import { useState } from 'preact/hooks';
 import { call, part } from '../api';
 import { several } from '../format';
 import { useLive } from '../live';
-import type { Session } from '../model';
+import type { Proto, Session } from '../model';
 import { Copy, Empty, Field, Loaded, Notice, Said, State, Time } from '../ui/basics';
 import { Act, Dialog } from '../ui/dialog';
 import { PlanDialog } from '../ui/plan';
 import { Table } from '../ui/table';
 
-interface Key {
-  id: string;
-  user: string;
-  roles: string[];
-  tenant: string;
-  createdMs: number;
-  expiresMs: number | null;
-  /** Its common name: such a key has no secret. */
-  certificate: string | null;
-}
+type Key = Proto<'ApiKey'>;
 
 /** What is said once: the node keeps only a digest of the secret. */
-interface Made {
-  key: Key;
-  secret: string;
-}
+type Made = Proto<'CreateKeyResponse'>;
 
 const roles: [string, string][] = [
   ['admin', 'full access, including API keys'],
@@ -35,7 +23,7 @@ const roles: [string, string][] = [
 const [hour, day] = [3_600_000, 86_400_000];
 
 export function KeysScreen({ session }: { session: Session }) {
-  const live = useLive('keys', async (signal) => (await call<{ keys?: Key[] }>('v1/admin/keys', { signal })).keys ?? []);
+  const live = useLive('keys', async (signal) => (await call<Proto<'ListKeysResponse'>>('v1/admin/keys', { signal })).keys ?? []);
   const [asked, ask] = useState<'new' | { key: Key; isRevoked: boolean }>();
   const [made, setMade] = useState<Made>();
   const mayChange = session.console === 'write';

@@ -2,18 +2,14 @@ import { useState } from 'preact/hooks';
 import { call, part } from '../api';
 import { count, several } from '../format';
 import { useLive } from '../live';
-import type { LetterReason, LetterReasons, Session } from '../model';
+import type { Json, LetterReason, LetterReasons, Session } from '../model';
 import { link, type Route } from '../route';
 import { Empty, Loaded, Notice, Said, Time } from '../ui/basics';
 import { type Column, SaveRows, Table } from '../ui/table';
 import { DiscardDialog, RedriveDialog, Redrives } from './redrives';
 import { SingleLetters } from './single-letters';
 
-interface LetterTopic {
-  topic: string;
-  letters: number;
-  oldestMs?: number;
-}
+type LetterTopic = Json<'LetterListAnswer'>['topics'][number];
 
 export function LettersScreen({ route, session }: { route: Route; session: Session }) {
   if (route.path[1] && route.path[2] === 'single') return <SingleLetters topic={route.path[1]} route={route} session={session} key={route.path[1]} />;
@@ -27,7 +23,7 @@ const topicColumns: Column<LetterTopic>[] = [
 ];
 
 function LetterTopics({ session }: { session: Session }) {
-  const live = useLive('letters', async (signal) => (await call<{ topics: LetterTopic[] }>('v1/dead-letters', { signal })).topics.sort((one, other) => other.letters - one.letters));
+  const live = useLive('letters', async (signal) => (await call<Json<'LetterListAnswer'>>('v1/dead-letters', { signal })).topics.sort((one, other) => other.letters - one.letters));
   return (
     <>
       <h1 tabIndex={-1}>Dead letters</h1>

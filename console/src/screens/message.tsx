@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import { address, call, download, part } from '../api';
 import { bytes, visible, visibleLines } from '../format';
 import { type Live, useLive } from '../live';
-import type { HeaderValue, Message } from '../model';
+import type { HeaderValue, Json, Message } from '../model';
 import { fromBase64, hexLines, indentJson, type Token } from '../payload';
 import { link } from '../route';
 import { Copy, Empty, Facts, Loaded, Said, Time } from '../ui/basics';
@@ -18,10 +18,7 @@ type View = 'schema' | 'json' | 'text' | 'hex';
 
 const titles: Record<View, string> = { schema: 'Decoded', json: 'JSON', text: 'Text', hex: 'Hex' };
 
-interface Decoded {
-  schemaId: number;
-  schemaType: string;
-  json: string;
+interface Decoded extends Json<'DecodedAnswer'> {
   /** The version of a subject that it is; null for none that may be seen. */
   version: { subject: string; version: number } | null;
 }

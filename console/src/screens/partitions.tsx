@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { call, part } from '../api';
 import { count, several } from '../format';
-import type { Session, Topic } from '../model';
+import type { Json, Session, Topic } from '../model';
 import { link } from '../route';
 import { Field, State } from '../ui/basics';
 import { Act, Dialog } from '../ui/dialog';
@@ -91,7 +91,7 @@ function DeleteMessages({ topic, partition, close }: { topic: string; partition:
   const place = `${topic}/${partition}`;
   const path = `v1/topics/${part(topic)}/partitions/${partition}`;
   const look = async () => {
-    const end = before === '' ? (await call<{ highWatermark: number }>(`${path}/offsets`)).highWatermark : before;
+    const end = before === '' ? (await call<Json<'OffsetsAnswer'>>(`${path}/offsets`)).highWatermark : before;
     plan({ path: `${path}/messages`, method: 'DELETE', query: { before: end } });
   };
   return (

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import { call, part } from '../api';
-import type { Message } from '../model';
+import type { Json, Message } from '../model';
 import { go, link } from '../route';
 import { Field } from '../ui/basics';
 import { Act, Dialog } from '../ui/dialog';
@@ -13,7 +13,7 @@ export function PublishDialog({ topic, original, close }: { topic: string; origi
   const [delay, setDelay] = useState('');
   const send = async () => {
     const named = headers.split('\n').filter((line) => line.trim()).map((line) => [line.split(':', 1)[0]?.trim() ?? '', line.slice(line.indexOf(':') + 1).trim()]);
-    const stored = await call<{ partition: number; offset: number }>(`v1/topics/${part(topic)}/publish`, { method: 'POST', body: { key: key || undefined, value, headers: Object.fromEntries(named), delay: delay || undefined } });
+    const stored = await call<Json<'PublishAnswer'>>(`v1/topics/${part(topic)}/publish`, { method: 'POST', body: { key: key || undefined, value, headers: Object.fromEntries(named), delay: delay || undefined } });
     go(link(['find'], { what: `${topic}/${stored.partition}/${stored.offset}` }));
   };
   return (

@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import { call } from '../api';
 import { count, several } from '../format';
 import { useLive } from '../live';
-import type { LetterReason, Redrive, Session } from '../model';
+import type { LetterReason, Proto, Redrive, Session } from '../model';
 import { Field, Loaded, type Mood, Said, State, Time } from '../ui/basics';
 import { Act, Dialog } from '../ui/dialog';
 import { type Column, Table } from '../ui/table';
@@ -12,7 +12,7 @@ const mostShown = 20;
 
 /** What the cluster sends again, and did last. It goes on without this page. */
 export function Redrives({ topic, session }: { topic?: string; session: Session }) {
-  const live = useLive('redrives', async (signal) => (await call<{ redrives: Redrive[] }>('v1/redrives', { signal })).redrives, 1000);
+  const live = useLive('redrives', async (signal) => (await call<Proto<'RedrivesListResponse'>>('v1/redrives', { signal })).redrives, 1000);
   const shown = (live.data ?? []).filter((one) => one.state !== 'planned' && (!topic || one.topic === topic)).slice(0, mostShown);
   if (shown.length === 0 && !live.failure) return null;
   const columns: Column<Redrive>[] = [

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { address, call, part } from '../api';
 import { several } from '../format';
-import type { Group, Message, PositionChange } from '../model';
+import type { Group, Message, PositionChange, Proto } from '../model';
 import { Field, Time } from '../ui/basics';
 import { Act, Dialog } from '../ui/dialog';
 import { Table } from '../ui/table';
@@ -20,7 +20,7 @@ export function ResetDialog({ group, close }: { group: Group; close: () => void 
   const [plan, setPlan] = useState<PositionChange[]>();
   const [firsts, setFirsts] = useState(new Map<number, number>()); // when the message was published that comes next then
   const path = `v1/groups/${part(group.group)}/reset-offsets`;
-  const look = async (to: object) => (await call<{ partitions: PositionChange[] }>(path, { method: 'POST', body: { topic, ...to, dryRun: true } })).partitions;
+  const look = async (to: object) => (await call<Proto<'GroupsResetOffsetsResponse'>>(path, { method: 'POST', body: { topic, ...to, dryRun: true } })).partitions;
   const show = async (planned: PositionChange[]) => {
     const found = await Promise.all(planned.slice(0, mostLookedUp).map(async ({ partition, to }) => {
       const { messages } = await call<{ messages: Message[] }>(address(`v1/topics/${part(topic)}/partitions/${partition}/messages`, { offset: to, limit: 1, valueLimit: 0 })).catch((): { messages: Message[] } => ({ messages: [] })); // not everybody may read

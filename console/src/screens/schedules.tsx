@@ -2,29 +2,14 @@ import { useState } from 'preact/hooks';
 import { address, call, part } from '../api';
 import { count, duration } from '../format';
 import { useLive } from '../live';
-import type { Message, Session } from '../model';
+import type { Json, Message, Refine, Session } from '../model';
 import { link, type Route } from '../route';
 import { Empty, Field, Loaded, Said, Time } from '../ui/basics';
 import { Dialog } from '../ui/dialog';
 import { PlanDialog, type Plannable, Planned } from '../ui/plan';
 import { Table } from '../ui/table';
 
-interface Delays {
-  topic: string;
-  pending: number;
-  delivered: number;
-  lateness: { p50Ms: number; p99Ms: number; maxMs: number };
-}
-
-interface Schedule {
-  topic: string;
-  name: string;
-  cron?: string;
-  timeZone?: string;
-  everyMs?: number;
-  nextRun: number | null;
-  producer: string | null;
-}
+type Schedule = Refine<Json<'ScheduleAnswer'>, { nextRun: number | null; producer: string | null }>;
 
 type Delayed = Message & { deliverAt: number; producer: string | null };
 
@@ -40,7 +25,7 @@ export function SchedulesScreen({ route, session }: { route: Route; session: Ses
 
 function Overview({ session }: { session: Session }) {
   const live = useLive('schedules', async (signal) => {
-    const [delays, schedules] = await Promise.all([call<{ topics: Delays[] }>('v1/delay/stats', { signal }), call<{ schedules: Schedule[] }>('v1/schedules', { signal })]);
+    const [delays, schedules] = await Promise.all([call<Json<'DelayStatsAnswer'>>('v1/delay/stats', { signal }), call<{ schedules: Schedule[] }>('v1/schedules', { signal })]);
     return { delays: delays.topics.filter((topic) => topic.pending > 0 || topic.delivered > 0), schedules: schedules.schedules };
   });
   const [ending, end] = useState<Schedule>();

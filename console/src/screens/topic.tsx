@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import { address, call, part } from '../api';
 import { count, several } from '../format';
 import { useLive } from '../live';
-import type { Session, Topic, TopicPage } from '../model';
+import type { Proto, Session, Topic, TopicPage } from '../model';
 import { go, link, type Route } from '../route';
 import { Facts, Field, Loaded, Tabs, Time } from '../ui/basics';
 import { Act, Dialog } from '../ui/dialog';
@@ -107,12 +107,7 @@ function ChangeSettings({ topic, close }: { topic: Topic; close: () => void }) {
   );
 }
 
-interface Deletion {
-  version: number;
-  partitions: number;
-  messages: number | null;
-  groups: number;
-}
+type Deletion = Proto<'TopicDeletion'>;
 
 /** Says what would go, and deletes just that: not what has another shape by now, or only the same name. */
 function DeleteTopic({ name, close }: { name: string; close: () => void }) {

@@ -2,26 +2,18 @@ import { useState } from 'preact/hooks';
 import { call, part } from '../api';
 import { duration, several } from '../format';
 import { useLive } from '../live';
-import type { Session } from '../model';
+import type { Proto, Session } from '../model';
 import { link } from '../route';
 import { Empty, Loaded, Said, State } from '../ui/basics';
 import { PlanDialog } from '../ui/plan';
 import { Table } from '../ui/table';
 
-interface Transaction {
-  transactionalId: string;
-  epoch: number;
-  state: string;
-  ageMs: number;
-  timeoutMs: number;
-  clientHost: string;
-  partitions: { topic: string; partition: number }[];
-}
+type Transaction = Proto<'TransactionDescription'>;
 
 /** Readers of committed messages wait behind the oldest one. */
 export function TransactionsScreen({ session }: { session: Session }) {
   const [chosen, choose] = useState<Transaction>();
-  const live = useLive('transactions', async (signal) => (await call<{ transactions: Transaction[] }>('v1/transactions', { signal })).transactions);
+  const live = useLive('transactions', async (signal) => (await call<Proto<'TransactionsListResponse'>>('v1/transactions', { signal })).transactions);
   return (
     <>
       <h1 tabIndex={-1}>Transactions</h1>

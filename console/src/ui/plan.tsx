@@ -2,6 +2,7 @@ import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { address, call, Failure } from '../api';
 import { useLive } from '../live';
+import type { Proto } from '../model';
 import { Field, Loaded, Said } from './basics';
 import { Act, Dialog } from './dialog';
 import { Table } from './table';
@@ -15,10 +16,7 @@ export interface Plannable {
   body?: unknown;
 }
 
-interface Plan {
-  id: string;
-  changes: { what: string; from: string | null; to: string | null }[];
-}
+type Plan = Proto<'Plan'>;
 
 interface PlannedProps<T> {
   act: Plannable;
