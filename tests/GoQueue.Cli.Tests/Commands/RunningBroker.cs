@@ -14,6 +14,8 @@ public sealed class RunningBroker : IAsyncLifetime
 
     public string Http { get; private set; } = string.Empty;
 
+    public string Kafka { get; private set; } = string.Empty;
+
     public string NewTopicName() => $"topic-{Interlocked.Increment(ref topics)}";
 
     public async Task InitializeAsync()
@@ -24,6 +26,7 @@ public sealed class RunningBroker : IAsyncLifetime
         JsonElement ready = JsonDocument.Parse(dev.OutputSoFar).RootElement;
         Grpc = ready.GetProperty("grpc").GetString()!;
         Http = ready.GetProperty("http").GetString()!;
+        Kafka = ready.GetProperty("kafka").GetString()!;
     }
 
     /// <summary>Also a test: the broker of a dev that is asked to stop ends in good order.</summary>

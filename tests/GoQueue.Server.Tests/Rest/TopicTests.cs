@@ -108,7 +108,7 @@ public sealed class TopicTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     [InlineData("""{"name":"x","retentionHours":1,"retentionMs":1}""", "INVALID_CONFIGURATION")]
     [InlineData("""{"name":"x","retentionHours":1e300}""", "INVALID_CONFIGURATION")]
     [InlineData("""{"name":"x","retentionHours":0}""", "INVALID_CONFIGURATION")]
-    [InlineData("""{"name":"x","cleanupPolicy":"Delete"}""", "INVALID_CONFIGURATION")]
+    [InlineData("""{"name":"x","cleanupPolicy":"deleted"}""", "INVALID_CONFIGURATION")]
     [InlineData("""{"name":"x","flushMode":"0"}""", "INVALID_CONFIGURATION")]
     [InlineData("""{"name":"x","maxAttempts":0}""", "INVALID_CONFIGURATION")]
     [InlineData("""{"name":"x","maxAttempts":1001}""", "INVALID_CONFIGURATION")]

@@ -1,5 +1,8 @@
+using System.Globalization;
+using GoQueue.Contracts.Json;
 using GoQueue.Core;
 using GoQueue.Metadata.Topics;
+using Google.Protobuf.Reflection;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Topics;
@@ -7,6 +10,13 @@ namespace GoQueue.Server.Api.Topics;
 /// <summary>Topics and their settings between the broker's types and the wire.</summary>
 internal static class TopicMapping
 {
+    /// <summary>The protobuf value for each name of an enumerated setting.</summary>
+    private static readonly Dictionary<(TopicSetting Setting, string Name), object> EnumValues = new(
+        from setting in TopicSetting.All
+        where setting.Field.FieldType == FieldType.Enum
+        from value in setting.Field.EnumType.Values
+        select KeyValuePair.Create((setting, MessageJson.NameOf(value)), Enum.ToObject(setting.Field.EnumType.ClrType, value.Number)));
+
     public static V1.Topic ToWire(TopicImage topic)
     {
         V1.Topic wire = new()
@@ -70,140 +80,48 @@ internal static class TopicMapping
             return TopicSettingsPatch.Nothing;
         }
 
-        if (!Enum.IsDefined(settings.CleanupPolicy))
+        TopicSettingsPatch patch = new();
+        foreach (TopicSetting setting in TopicSetting.All)
         {
-            return new Error(ErrorCode.InvalidConfiguration, $"cleanup_policy {(int)settings.CleanupPolicy}: use DELETE (1) or COMPACT (2)");
-        }
-
-        if (!Enum.IsDefined(settings.FlushMode))
-        {
-            return new Error(ErrorCode.InvalidConfiguration, $"flush_mode {(int)settings.FlushMode}: use FLUSH (1), INTERVAL (2) or NONE (3)");
-        }
-
-        if (!Enum.IsDefined(settings.TimestampType))
-        {
-            return new Error(ErrorCode.InvalidConfiguration, $"timestamp_type {(int)settings.TimestampType}: use CREATE (1) or APPEND (2)");
-        }
-
-        LaneWeights weights = LaneWeights.Default;
-        if (settings.PriorityWeights.Length > 0 && !LaneWeights.TryParse(settings.PriorityWeights, out weights))
-        {
-            return new Error(ErrorCode.InvalidConfiguration, $"priority_weights '{settings.PriorityWeights}': {LaneWeights.Expected}");
-        }
-
-        if (!Enum.IsDefined(settings.PriorityUnit))
-        {
-            return new Error(ErrorCode.InvalidConfiguration, $"priority_unit {(int)settings.PriorityUnit}: use BYTES (1) or MESSAGES (2)");
-        }
-
-        if (!Enum.IsDefined(settings.RetryBackoffType))
-        {
-            return new Error(ErrorCode.InvalidConfiguration, $"retry_backoff_type {(int)settings.RetryBackoffType}: use EXPONENTIAL (1) or LINEAR (2)");
-        }
-
-        if (!Enum.IsDefined(settings.SchemaValidation))
-        {
-            return new Error(ErrorCode.InvalidConfiguration, $"schema_validation {(int)settings.SchemaValidation}: use OFF (1), WARN (2) or ENFORCE (3)");
-        }
-
-        if (!Enum.IsDefined(settings.Partitioner))
-        {
-            return new Error(ErrorCode.InvalidConfiguration, $"partitioner {(int)settings.Partitioner}: use RANGES (1) or MURMUR2 (2)");
-        }
-
-        TraceSampling tracing = default;
-        if (settings.Tracing.Length > 0 && !TraceSampling.TryParse(settings.Tracing, out tracing))
-        {
-            return new Error(ErrorCode.InvalidConfiguration, $"tracing '{settings.Tracing}': {TraceSampling.Expected}");
-        }
-
-        return new TopicSettingsPatch
-        {
-            RetentionMillis = settings.HasRetentionMs ? settings.RetentionMs : null,
-            RetentionBytes = settings.HasRetentionBytes ? settings.RetentionBytes : null,
-            SegmentBytes = settings.HasSegmentBytes ? settings.SegmentBytes : null,
-            SegmentMillis = settings.HasSegmentMs ? settings.SegmentMs : null,
-            CleanupPolicy = settings.CleanupPolicy switch
+            FieldDescriptor field = setting.Field;
+            object value = field.Accessor.GetValue(settings);
+            if (field.FieldType == FieldType.Enum)
             {
-                V1.CleanupPolicy.Delete => CleanupPolicy.Delete,
-                V1.CleanupPolicy.Compact => CleanupPolicy.Compact,
-                _ => null,
-            },
-            MaxMessageBytes = settings.HasMaxMessageBytes ? settings.MaxMessageBytes : null,
-            FlushMode = settings.FlushMode switch
+                int number = Convert.ToInt32(value, CultureInfo.InvariantCulture);
+                if (field.EnumType.FindValueByNumber(number) is not { } known)
+                {
+                    return new Error(ErrorCode.InvalidConfiguration, $"{field.Name} {number}: use {Choices(field.EnumType)}");
+                }
+
+                value = number == 0 ? string.Empty : MessageJson.NameOf(known);
+            }
+
+            bool isSet = field.HasPresence ? field.Accessor.HasValue(settings) : value is not "";
+            if (isSet && !setting.TrySet(patch, value))
             {
-                V1.FlushMode.Flush => TopicFlushMode.Flush,
-                V1.FlushMode.Interval => TopicFlushMode.Interval,
-                V1.FlushMode.None => TopicFlushMode.None,
-                _ => null,
-            },
-            FlushIntervalMillis = settings.HasFlushIntervalMs ? settings.FlushIntervalMs : null,
-            ReplicationFactor = settings.HasReplicationFactor ? settings.ReplicationFactor : null,
-            MinInSyncReplicas = settings.HasMinInSyncReplicas ? settings.MinInSyncReplicas : null,
-            UncleanLeaderElection = settings.HasUncleanLeaderElection ? settings.UncleanLeaderElection : null,
-            MaxAttempts = settings.HasMaxAttempts ? settings.MaxAttempts : null,
-            VisibilityMillis = settings.HasVisibilityMs ? settings.VisibilityMs : null,
-            RetryBackoffMillis = settings.HasRetryBackoffMs ? settings.RetryBackoffMs : null,
-            RetryBackoffType = settings.RetryBackoffType switch
-            {
-                V1.RetryBackoffType.Exponential => RetryBackoffType.Exponential,
-                V1.RetryBackoffType.Linear => RetryBackoffType.Linear,
-                _ => null,
-            },
-            DeadLetter = settings.HasDeadLetter ? settings.DeadLetter : null,
-            DeadLetterExpired = settings.HasDeadLetterExpired ? settings.DeadLetterExpired : null,
-            TimestampType = settings.TimestampType switch
-            {
-                V1.TimestampType.Create => TimestampType.Create,
-                V1.TimestampType.Append => TimestampType.Append,
-                _ => null,
-            },
-            TimestampDifferenceMillis = settings.HasTimestampDifferenceMs ? settings.TimestampDifferenceMs : null,
-            DeduplicationWindowMillis = settings.HasDeduplicationWindowMs ? settings.DeduplicationWindowMs : null,
-            PriorityWeights = settings.PriorityWeights.Length > 0 ? weights : null,
-            PriorityUnit = settings.PriorityUnit switch
-            {
-                V1.PriorityUnit.Bytes => PriorityUnit.Bytes,
-                V1.PriorityUnit.Messages => PriorityUnit.Messages,
-                _ => null,
-            },
-            SchemaValidation = settings.SchemaValidation == V1.SchemaValidation.Unspecified ? null : (SchemaValidation)(settings.SchemaValidation - 1),
-            Partitioner = settings.Partitioner == V1.Partitioner.Unspecified ? null : (Partitioner)(settings.Partitioner - 1),
-            Tracing = settings.Tracing.Length > 0 ? tracing : null,
-        };
+                return new Error(ErrorCode.InvalidConfiguration, $"{field.Name} '{value}': {setting.Text?.Expected}");
+            }
+        }
+
+        return patch;
     }
 
-    public static V1.TopicSettings ToWire(TopicSettings settings) => new()
+    public static V1.TopicSettings ToWire(TopicSettings settings)
     {
-        RetentionMs = settings.RetentionMillis,
-        RetentionBytes = settings.RetentionBytes,
-        SegmentBytes = settings.SegmentBytes,
-        SegmentMs = settings.SegmentMillis,
-        CleanupPolicy = settings.CleanupPolicy == CleanupPolicy.Compact ? V1.CleanupPolicy.Compact : V1.CleanupPolicy.Delete,
-        MaxMessageBytes = settings.MaxMessageBytes,
-        FlushMode = settings.FlushMode switch
+        V1.TopicSettings wire = new();
+        foreach (TopicSetting setting in TopicSetting.All)
         {
-            TopicFlushMode.Interval => V1.FlushMode.Interval,
-            TopicFlushMode.None => V1.FlushMode.None,
-            _ => V1.FlushMode.Flush,
-        },
-        FlushIntervalMs = settings.FlushIntervalMillis,
-        ReplicationFactor = settings.ReplicationFactor,
-        MinInSyncReplicas = settings.MinInSyncReplicas,
-        UncleanLeaderElection = settings.UncleanLeaderElection,
-        MaxAttempts = settings.MaxAttempts,
-        VisibilityMs = settings.VisibilityMillis,
-        RetryBackoffMs = settings.RetryBackoffMillis,
-        RetryBackoffType = settings.RetryBackoffType == RetryBackoffType.Linear ? V1.RetryBackoffType.Linear : V1.RetryBackoffType.Exponential,
-        DeadLetter = settings.DeadLetter,
-        DeadLetterExpired = settings.DeadLetterExpired,
-        TimestampType = settings.TimestampType == TimestampType.Append ? V1.TimestampType.Append : V1.TimestampType.Create,
-        TimestampDifferenceMs = settings.TimestampDifferenceMillis,
-        DeduplicationWindowMs = settings.DeduplicationWindowMillis,
-        PriorityWeights = settings.PriorityWeights.ToString(),
-        PriorityUnit = settings.PriorityUnit == PriorityUnit.Messages ? V1.PriorityUnit.Messages : V1.PriorityUnit.Bytes,
-        SchemaValidation = (V1.SchemaValidation)settings.SchemaValidation + 1,
-        Partitioner = (V1.Partitioner)settings.Partitioner + 1,
-        Tracing = settings.Tracing.ToString(),
-    };
+            object value = setting.Get(settings);
+            setting.Field.Accessor.SetValue(wire, setting.Field.FieldType == FieldType.Enum ? EnumValues[(setting, (string)value)] : value);
+        }
+
+        return wire;
+    }
+
+    /// <summary>Lists the values of an enum, such as <c>OFF (1), WARN (2) or ENFORCE (3)</c>.</summary>
+    private static string Choices(EnumDescriptor type)
+    {
+        string[] names = [.. type.Values.Skip(1).Select(static one => $"{MessageJson.NameOf(one).ToUpperInvariant()} ({one.Number})")];
+        return $"{string.Join(", ", names[..^1])} or {names[^1]}";
+    }
 }

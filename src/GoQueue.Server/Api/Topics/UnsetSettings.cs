@@ -17,21 +17,20 @@ internal static class UnsetSettings
             return changes;
         }
 
-        V1.TopicSettings all = TopicMapping.ToWire(defaults);
-        V1.TopicSettings unset = new();
+        TopicSettingsPatch unset = new();
         foreach (string name in names)
         {
-            if (V1.TopicSettings.Descriptor.Fields.InFieldNumberOrder().FirstOrDefault(field => Plain(field.Name) == Plain(name)) is not { } known)
+            if (TopicSetting.All.FirstOrDefault(setting => Plain(setting.Name) == Plain(name)) is not { } known)
             {
                 return new Error(ErrorCode.InvalidConfiguration,
                     $"a topic has no setting '{name}' to unset; the settings are "
                     + $"{string.Join(", ", V1.TopicSettings.Descriptor.Fields.InFieldNumberOrder().Select(static field => field.JsonName))}");
             }
 
-            known.Accessor.SetValue(unset, known.Accessor.GetValue(all));
+            known.Copy(defaults, unset);
         }
 
-        return TopicMapping.ToPatch(unset).TryGet(out TopicSettingsPatch? below, out Error error) ? changes with { Below = below } : error;
+        return changes with { Below = unset };
     }
 
     private static string Plain(string name) => string.Concat(name.Where(char.IsAsciiLetterOrDigit)).ToLowerInvariant();

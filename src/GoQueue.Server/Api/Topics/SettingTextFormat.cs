@@ -1,0 +1,30 @@
+using System.Text.Json;
+using GoQueue.Metadata.Topics;
+
+namespace GoQueue.Server.Api.Topics;
+
+/// <summary>Converts one type of topic setting value to and from text.</summary>
+/// <param name="Parse">Returns null if the text is invalid.</param>
+/// <param name="Expected">Describes the valid texts, for error messages.</param>
+internal sealed record SettingTextFormat(Func<object, string> Format, Func<string, object?> Parse, string Expected)
+{
+    private static readonly Dictionary<Type, SettingTextFormat> Parsed = new()
+    {
+        [typeof(LaneWeights)] = OfParser<LaneWeights>(LaneWeights.TryParse, LaneWeights.Expected),
+        [typeof(TraceSampling)] = OfParser<TraceSampling>(TraceSampling.TryParse, TraceSampling.Expected),
+    };
+
+    private delegate bool TryParse<T>(string text, out T value);
+
+    public static SettingTextFormat Of(Type type) => type.IsEnum ? OfEnum([.. Enum.GetValues(type).Cast<object>()]) : Parsed[type];
+
+    private static SettingTextFormat OfEnum(object[] values) => new(
+        NameOf,
+        text => Array.Find(values, value => NameOf(value).Equals(text.Trim(), StringComparison.OrdinalIgnoreCase)),
+        $"use {string.Join(" or ", values.Select(NameOf))}");
+
+    private static SettingTextFormat OfParser<T>(TryParse<T> parse, string expected)
+        where T : struct => new(static value => value.ToString()!, text => parse(text, out T value) ? value : null, expected);
+
+    private static string NameOf(object value) => JsonNamingPolicy.KebabCaseLower.ConvertName(value.ToString()!);
+}
