@@ -1,8 +1,8 @@
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Delayed;
-using GoQueue.Broker.Requests.Transactions;
+using GoQueue.Broker.Delayed;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Broker.Topics;
+using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Topics;

@@ -1,9 +1,10 @@
 using System.Diagnostics;
 using GoQueue.Broker.Controller;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Replication;
-using GoQueue.Broker.Requests;
 using GoQueue.Broker.Tests.Fixtures;
+using GoQueue.Broker.Topics;
 using GoQueue.Core;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Topics;

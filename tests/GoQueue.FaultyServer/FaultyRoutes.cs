@@ -1,7 +1,7 @@
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.PlantedFaults;
-using GoQueue.Broker.Forwarding;
 
 namespace GoQueue.FaultyServer;
 

@@ -1,7 +1,7 @@
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Delayed;
-using GoQueue.Broker.Requests.Groups;
-using GoQueue.Broker.Requests.Transactions;
+using GoQueue.Broker.Delayed;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 
 namespace GoQueue.PlantedFaults;

@@ -1,5 +1,5 @@
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Delayed;
+using GoQueue.Broker.Delayed;
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Metadata.Topics;
 

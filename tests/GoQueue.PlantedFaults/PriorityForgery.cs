@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using GoQueue.Broker.Requests.Groups;
+using GoQueue.Broker.Groups;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 

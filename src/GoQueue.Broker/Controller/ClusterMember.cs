@@ -1,5 +1,4 @@
 using GoQueue.Broker.Registration;
-using GoQueue.Broker.Requests;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Core.Scheduling;

@@ -1,8 +1,7 @@
 using System.Text;
 using GoQueue.Broker.Delayed.Operations;
 using GoQueue.Broker.Forwarding;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Delayed;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.Transactions.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;

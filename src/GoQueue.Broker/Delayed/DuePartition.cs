@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using GoQueue.Broker.Delayed.Operations;
 using GoQueue.Broker.Delayed.Recurring;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Registration;
-using GoQueue.Broker.Requests;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Partitions;

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Text;
-using GoQueue.Broker.Requests.Delayed;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 

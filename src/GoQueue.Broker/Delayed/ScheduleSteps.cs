@@ -1,7 +1,5 @@
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Delayed;
-using GoQueue.Broker.Requests.Tracing;
 using GoQueue.Broker.Tracing;
 using GoQueue.Core;
 using GoQueue.Partitions.Schedule;

@@ -1,10 +1,9 @@
 using GoQueue.Broker.Delayed.Operations;
 using GoQueue.Broker.Delayed.Recurring;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Quotas;
 using GoQueue.Broker.Replication;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Delayed;
 using GoQueue.Broker.Schemas;
 using GoQueue.Core;
 using GoQueue.Core.Records;

@@ -1,5 +1,5 @@
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Transactions;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Topics;

@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
 using System.Text;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Transactions;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Topics;
+using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata;

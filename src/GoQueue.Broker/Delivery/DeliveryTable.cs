@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using GoQueue.Broker.Delivery.Operations;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.Replication;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Groups;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Groups;

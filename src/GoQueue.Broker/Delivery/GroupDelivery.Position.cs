@@ -1,5 +1,5 @@
 using GoQueue.Broker.Delivery.Operations;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Partitions.Cursors;

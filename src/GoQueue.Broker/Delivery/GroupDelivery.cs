@@ -1,7 +1,7 @@
 using GoQueue.Broker.Delivery.Operations;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.Replication;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Groups;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata.Topics;

@@ -1,7 +1,6 @@
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Groups;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Groups;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.Transactions.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;

@@ -1,8 +1,7 @@
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Groups;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.Tracing;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;

@@ -1,5 +1,4 @@
-using GoQueue.Broker.Requests.Groups;
-using GoQueue.Broker.Requests.Tracing;
+using GoQueue.Broker.Groups;
 using GoQueue.Broker.Tracing;
 using GoQueue.Core;
 

@@ -1,6 +1,6 @@
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Forwarding;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Topics;

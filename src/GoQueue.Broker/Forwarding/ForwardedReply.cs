@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 
 namespace GoQueue.Broker.Forwarding;

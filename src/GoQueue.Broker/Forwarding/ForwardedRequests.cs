@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Metadata;

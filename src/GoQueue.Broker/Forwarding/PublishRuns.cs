@@ -1,4 +1,4 @@
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 
 namespace GoQueue.Broker.Forwarding;

@@ -1,4 +1,3 @@
-using GoQueue.Broker.Requests.Groups;
 using GoQueue.Core;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Groups;

@@ -1,5 +1,4 @@
 using System.Buffers;
-using GoQueue.Broker.Requests.Groups;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
 using GoQueue.Metadata.Groups;

@@ -1,6 +1,5 @@
 using GoQueue.Broker.Controller;
 using GoQueue.Broker.Registration;
-using GoQueue.Broker.Requests.Groups;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;

@@ -1,4 +1,3 @@
-using GoQueue.Broker.Requests.Groups;
 using GoQueue.Metadata.Groups;
 
 namespace GoQueue.Broker.Groups;

@@ -1,6 +1,5 @@
 using System.Text;
 using GoQueue.Broker.Controller;
-using GoQueue.Broker.Requests.Groups;
 using GoQueue.Core;
 
 namespace GoQueue.Broker.Groups;

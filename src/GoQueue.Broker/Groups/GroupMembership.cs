@@ -1,5 +1,4 @@
 using GoQueue.Broker.Controller;
-using GoQueue.Broker.Requests.Groups;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;

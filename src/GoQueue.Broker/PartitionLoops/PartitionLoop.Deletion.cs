@@ -1,5 +1,5 @@
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.Replication;
-using GoQueue.Broker.Requests;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Storage.Directories;

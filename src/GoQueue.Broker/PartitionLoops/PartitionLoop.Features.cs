@@ -1,5 +1,5 @@
 using GoQueue.Broker.Delivery;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Partitions;

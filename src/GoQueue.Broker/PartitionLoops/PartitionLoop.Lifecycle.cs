@@ -1,5 +1,4 @@
 using GoQueue.Broker.Replication;
-using GoQueue.Broker.Requests;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Core.Records;

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.Replication;
-using GoQueue.Broker.Requests;
 using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Core.Records;

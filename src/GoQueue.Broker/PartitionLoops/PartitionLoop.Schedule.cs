@@ -1,4 +1,3 @@
-using GoQueue.Broker.Requests;
 using GoQueue.Core;
 using GoQueue.Partitions;
 using GoQueue.Partitions.Schedule;

@@ -1,7 +1,7 @@
 using System.Runtime.ExceptionServices;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.Quotas;
 using GoQueue.Broker.Replication;
-using GoQueue.Broker.Requests;
 using GoQueue.Core.Scheduling;
 using GoQueue.Core;
 using GoQueue.Metadata.Topics;

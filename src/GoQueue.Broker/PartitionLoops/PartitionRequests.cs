@@ -1,7 +1,7 @@
 using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Delivery;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.Quotas;
-using GoQueue.Broker.Requests;
 using GoQueue.Broker.Schemas;
 using GoQueue.Broker.Transactions;
 using GoQueue.Core.Scheduling;

@@ -1,4 +1,3 @@
-using GoQueue.Broker.Requests.Tracing;
 using GoQueue.Broker.Tracing;
 using GoQueue.Core;
 using GoQueue.Core.Records;

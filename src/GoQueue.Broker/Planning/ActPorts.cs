@@ -1,5 +1,6 @@
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Schemas;
+using GoQueue.Broker.Controller;
+using GoQueue.Broker.Schemas;
+using GoQueue.Broker.Topics;
 using GoQueue.Metadata;
 
 namespace GoQueue.Broker.Planning;

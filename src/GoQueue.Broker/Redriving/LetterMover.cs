@@ -1,9 +1,9 @@
 using System.Globalization;
 using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Forwarding;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Groups;
-using GoQueue.Broker.Requests.Transactions;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Topics;

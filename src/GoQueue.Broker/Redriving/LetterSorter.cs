@@ -1,6 +1,5 @@
 using System.Text;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Redrives;
+using GoQueue.Broker.Topics;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Tenants;

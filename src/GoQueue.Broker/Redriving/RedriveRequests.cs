@@ -1,6 +1,5 @@
 using GoQueue.Broker.Controller;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Redrives;
+using GoQueue.Broker.Topics;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Commands;

@@ -1,9 +1,8 @@
 using GoQueue.Broker.Controller;
 using GoQueue.Broker.Forwarding;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Groups;
-using GoQueue.Broker.Requests.Redrives;
-using GoQueue.Broker.Requests.Transactions;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Topics;
+using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;

@@ -1,7 +1,6 @@
 using GoQueue.Broker.Forwarding;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Groups;
-using GoQueue.Broker.Requests.Redrives;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Topics;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Topics;

@@ -1,4 +1,3 @@
-using GoQueue.Broker.Requests.Redrives;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Jobs;

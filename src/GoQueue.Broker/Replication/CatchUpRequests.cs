@@ -1,5 +1,5 @@
+using GoQueue.Broker.Controller;
 using GoQueue.Broker.PartitionLoops;
-using GoQueue.Broker.Requests;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Core.Scheduling;

@@ -1,5 +1,4 @@
 using GoQueue.Broker.Controller;
-using GoQueue.Broker.Requests;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Commands;

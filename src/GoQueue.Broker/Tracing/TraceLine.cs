@@ -2,7 +2,6 @@ using System.Buffers.Text;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using GoQueue.Broker.Requests.Tracing;
 
 namespace GoQueue.Broker.Tracing;
 

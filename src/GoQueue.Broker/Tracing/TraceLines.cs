@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
-using GoQueue.Broker.Requests.Tracing;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Tenants;

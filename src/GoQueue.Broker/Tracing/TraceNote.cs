@@ -1,4 +1,3 @@
-using GoQueue.Broker.Requests.Tracing;
 using GoQueue.Core;
 
 namespace GoQueue.Broker.Tracing;

@@ -1,5 +1,4 @@
 using System.Threading.Channels;
-using GoQueue.Broker.Requests.Tracing;
 using GoQueue.Core;
 using GoQueue.Metadata.Topics;
 

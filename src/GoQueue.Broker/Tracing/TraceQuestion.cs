@@ -1,5 +1,4 @@
 using System.Text.Json;
-using GoQueue.Broker.Requests.Tracing;
 
 namespace GoQueue.Broker.Tracing;
 

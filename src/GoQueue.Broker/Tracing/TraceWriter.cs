@@ -1,7 +1,6 @@
 using System.Text.Json;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Tracing;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;

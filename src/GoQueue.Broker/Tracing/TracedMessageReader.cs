@@ -1,5 +1,5 @@
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
-using GoQueue.Broker.Requests;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 

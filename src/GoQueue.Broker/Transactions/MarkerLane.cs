@@ -1,5 +1,5 @@
 using GoQueue.Broker.Forwarding;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.Transactions.Operations;
 using GoQueue.Core;
 

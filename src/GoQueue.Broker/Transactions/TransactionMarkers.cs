@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using GoQueue.Broker.Forwarding;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.Transactions.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;

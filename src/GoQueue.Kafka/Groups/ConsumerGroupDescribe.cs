@@ -1,4 +1,4 @@
-using GoQueue.Broker.Requests.Groups;
+using GoQueue.Broker.Groups;
 using GoQueue.Core;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Serving;

@@ -1,5 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
-using GoQueue.Broker.Requests.Groups;
+using GoQueue.Broker.Groups;
 using GoQueue.Core;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Serving;
@@ -171,7 +171,7 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
     }
 
     private async ValueTask<KafkaError> HearAsync(string group, string member, int epoch, IReadOnlyList<TopicPartition>? owned, CancellationToken gone) =>
-        (await broker.Groups.HeartbeatAsync(new Broker.Requests.Groups.HeartbeatRequest(group, member, Math.Max(0, epoch), owned), gone)).Error.Code switch
+        (await broker.Groups.HeartbeatAsync(new Broker.Groups.HeartbeatRequest(group, member, Math.Max(0, epoch), owned), gone)).Error.Code switch
         {
             ErrorCode.FencedMember => KafkaError.UnknownMemberId, // it is out, and begins anew
             var code => code.ToGroupError(),

@@ -1,5 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
-using GoQueue.Broker.Requests.Groups;
+using GoQueue.Broker.Groups;
 using GoQueue.Core;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Serving;
@@ -96,7 +96,7 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
 
         return new MemberNews(KafkaError.None, null, joined.Epoch, joined.Assignment);
 
-        ValueTask<Result<HeartbeatResult>> BeatAsync(int epoch, IReadOnlyList<TopicPartition>? owned) => broker.Groups.HeartbeatAsync(new Broker.Requests.Groups.HeartbeatRequest(group, MemberId, epoch, owned), gone);
+        ValueTask<Result<HeartbeatResult>> BeatAsync(int epoch, IReadOnlyList<TopicPartition>? owned) => broker.Groups.HeartbeatAsync(new Broker.Groups.HeartbeatRequest(group, MemberId, epoch, owned), gone);
 
         bool TryFind([NotNullWhen(true)] out GroupImage? image, [NotNullWhen(true)] out MemberImage? member)
         {

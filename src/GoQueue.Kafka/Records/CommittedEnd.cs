@@ -1,4 +1,4 @@
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 
@@ -26,7 +26,7 @@ internal static class CommittedEnd
             Offset last = Offset.None;
             for (Offset next = from; next < before && reads < MaxReads; reads++)
             {
-                using FetchResult read = await partitions.FetchAsync(new Broker.Requests.FetchRequest(partition, next, BytesPerRead, TimeSpan.Zero), cancellationToken);
+                using FetchResult read = await partitions.FetchAsync(new Broker.Operations.FetchRequest(partition, next, BytesPerRead, TimeSpan.Zero), cancellationToken);
                 if (!read.IsOk || read.NextOffset <= next)
                 {
                     return end;

@@ -19,7 +19,7 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, ReadAhe
         try
         {
             await ReadAsync(request, reads, gone);
-            await ahead.BeginAsync(reads.Select(read => read.Following(request.Isolation == CommittedOnly)).OfType<Broker.Requests.FetchRequest>(), to.Left);
+            await ahead.BeginAsync(reads.Select(read => read.Following(request.Isolation == CommittedOnly)).OfType<Broker.Operations.FetchRequest>(), to.Left);
             to.Throttled = await client.CountAsync(QuotaResource.ReadRate, reads.Sum(static read => (long)read.Length), gone);
             AuthorizeAgain(request, names, reads);
             Write(request, to, reads);

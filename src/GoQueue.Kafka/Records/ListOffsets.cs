@@ -1,4 +1,4 @@
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Kafka.Protocol;
@@ -57,7 +57,7 @@ internal sealed partial class ListOffsetsRequest
 
     private static async ValueTask<long> TimeOfAsync(IPartitionRequests partitions, TopicPartition partition, Offset offset, CancellationToken gone)
     {
-        using FetchResult read = await partitions.FetchAsync(new Broker.Requests.FetchRequest(partition, offset, 1, TimeSpan.Zero) { MayReadUncommitted = true }, gone);
+        using FetchResult read = await partitions.FetchAsync(new Broker.Operations.FetchRequest(partition, offset, 1, TimeSpan.Zero) { MayReadUncommitted = true }, gone);
         return read.Slices.Count == 0 ? -1 : TimeIn(read.Slices[0].Span, offset);
     }
 

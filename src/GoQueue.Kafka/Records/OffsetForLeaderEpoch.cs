@@ -1,4 +1,4 @@
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Serving;
@@ -31,7 +31,7 @@ internal sealed partial class OffsetForLeaderEpochRequest
     /// <summary>A reader that stood beyond every end would be told where the log parts from what it read: that is the end of the epoch.</summary>
     private static async ValueTask<OffsetForLeaderEpochResponse.Partition> FindAsync(IPartitionRequests partitions, TopicId topic, Partition asked, CancellationToken gone)
     {
-        Broker.Requests.FetchRequest beyond = new(new TopicPartition(topic, new PartitionIndex(asked.Index)), new Offset(long.MaxValue), 1, TimeSpan.Zero)
+        Broker.Operations.FetchRequest beyond = new(new TopicPartition(topic, new PartitionIndex(asked.Index)), new Offset(long.MaxValue), 1, TimeSpan.Zero)
         {
             KnownEpoch = asked.KnownEpoch < 0 ? null : new LeaderEpoch(asked.KnownEpoch),
             LastEpoch = new LeaderEpoch(Math.Max(0, asked.Epoch)),

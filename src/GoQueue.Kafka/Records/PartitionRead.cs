@@ -1,4 +1,4 @@
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Kafka.Protocol;
@@ -32,7 +32,7 @@ internal sealed class PartitionRead(FetchRequest.Partition asked, KafkaError err
     public int Length { get; private set; }
 
     /// <summary>What the client will ask for next, if there is more already.</summary>
-    public Broker.Requests.FetchRequest? Following(bool isCommittedOnly) => Error == KafkaError.None && Length > 0 && next < HighWatermark ? RequestFor(asked.MaxBytes, isCommittedOnly) : null;
+    public Broker.Operations.FetchRequest? Following(bool isCommittedOnly) => Error == KafkaError.None && Length > 0 && next < HighWatermark ? RequestFor(asked.MaxBytes, isCommittedOnly) : null;
 
     /// <summary>Takes what has come since the last time.</summary>
     /// <param name="room">In the answer; without any only the end of the partition is looked up.</param>
@@ -108,7 +108,7 @@ internal sealed class PartitionRead(FetchRequest.Partition asked, KafkaError err
         batches.Clear();
     }
 
-    private Broker.Requests.FetchRequest RequestFor(int bytes, bool isCommittedOnly) => new(partition, next, Math.Max(1, bytes), TimeSpan.Zero)
+    private Broker.Operations.FetchRequest RequestFor(int bytes, bool isCommittedOnly) => new(partition, next, Math.Max(1, bytes), TimeSpan.Zero)
     {
         MayReadUncommitted = !isCommittedOnly,
         KnownEpoch = asked.KnownEpoch < 0 ? null : new LeaderEpoch(asked.KnownEpoch),

@@ -1,6 +1,6 @@
 using System.Buffers;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Transactions;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Kafka.Protocol;

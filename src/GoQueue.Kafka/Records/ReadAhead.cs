@@ -1,5 +1,5 @@
-using GoQueue.Broker.Requests;
-using Fetch = GoQueue.Broker.Requests.FetchRequest;
+using GoQueue.Broker.Operations;
+using Fetch = GoQueue.Broker.Operations.FetchRequest;
 
 namespace GoQueue.Kafka.Records;
 

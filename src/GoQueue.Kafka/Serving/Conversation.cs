@@ -1,6 +1,6 @@
 using System.IO.Pipelines;
 using System.Threading.Channels;
-using GoQueue.Broker.Requests.Transactions;
+using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Records;

@@ -1,6 +1,8 @@
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Groups;
-using GoQueue.Broker.Requests.Transactions;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Producers;
+using GoQueue.Broker.Topics;
+using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Brokers;

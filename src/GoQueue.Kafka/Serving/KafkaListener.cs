@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 using System.IO.Pipelines;
-using GoQueue.Broker.Requests.Transactions;
+using GoQueue.Broker.Transactions;
 using GoQueue.Kafka.Groups;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Records;

@@ -1,4 +1,4 @@
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Serving;
 using GoQueue.Metadata.Access;

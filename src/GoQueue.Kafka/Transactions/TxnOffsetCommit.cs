@@ -1,6 +1,6 @@
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Groups;
-using GoQueue.Broker.Requests.Transactions;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Kafka.Groups;
 using GoQueue.Kafka.Protocol;

@@ -1,6 +1,7 @@
 using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.Quotas;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Topics;
 using GoQueue.Metadata.Access;
 using GoQueue.Server.Api.Access;
 using GoQueue.Server.Api.Browsing;

@@ -1,5 +1,4 @@
 using System.Net;
-using GoQueue.Broker.Requests;
 using GoQueue.Core;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Observability;

@@ -1,6 +1,7 @@
 using GoQueue.Broker.Forwarding;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Groups;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Producers;
+using GoQueue.Broker.Topics;
 using GoQueue.Core;
 using GoQueue.Server.Api.Access;
 using GoQueue.Server.Api.Cluster;

@@ -1,17 +1,21 @@
 using System.Net;
+using GoQueue.Broker.Controller;
+using GoQueue.Broker.Delayed;
+using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.Planning;
+using GoQueue.Broker.Producers;
 using GoQueue.Broker.Quotas;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Delayed;
-using GoQueue.Broker.Requests.Groups;
-using GoQueue.Broker.Requests.Redrives;
-using GoQueue.Broker.Requests.Schemas;
-using GoQueue.Broker.Requests.Tracing;
-using GoQueue.Broker.Requests.Transactions;
+using GoQueue.Broker.Redriving;
+using GoQueue.Broker.Replication;
+using GoQueue.Broker.Schemas;
+using GoQueue.Broker.Topics;
+using GoQueue.Broker.Tracing;
+using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Quorum;
-using GoQueue.Broker.Forwarding;
 
 namespace GoQueue.Server.Runtime;
 

@@ -1,5 +1,5 @@
-using GoQueue.Broker.Requests;
 using GoQueue.Broker.Tests.Fixtures;
+using GoQueue.Broker.Topics;
 using GoQueue.Core;
 using GoQueue.Metadata.Topics;
 using GoQueue.Testing;

@@ -1,6 +1,6 @@
+using GoQueue.Broker.Delayed;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Delayed;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Core.Records;

@@ -1,6 +1,6 @@
 using System.Globalization;
+using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Delayed.Recurring;
-using GoQueue.Broker.Requests.Delayed;
 using GoQueue.Core;
 
 namespace GoQueue.Broker.Tests.Delayed;

@@ -1,7 +1,7 @@
 using System.Reflection;
 using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Delivery.Operations;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Metadata.Groups;

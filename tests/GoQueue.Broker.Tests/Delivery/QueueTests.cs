@@ -1,6 +1,5 @@
 using GoQueue.Broker.Delivery;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Groups;
+using GoQueue.Broker.Groups;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Core.Records;

@@ -1,4 +1,4 @@
-using GoQueue.Broker.Requests.Groups;
+using GoQueue.Broker.Groups;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Metadata.Topics;

@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.Replication;
-using GoQueue.Broker.Requests;
 using GoQueue.Consensus;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;

@@ -1,5 +1,4 @@
 using GoQueue.Broker.Groups;
-using GoQueue.Broker.Requests.Groups;
 using GoQueue.Core;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Groups;

@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using GoQueue.Broker.Groups;
-using GoQueue.Broker.Requests.Groups;
 using GoQueue.Broker.Tests.Controller;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;

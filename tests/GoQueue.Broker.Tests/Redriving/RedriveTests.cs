@@ -1,5 +1,5 @@
-using GoQueue.Broker.Requests.Groups;
-using GoQueue.Broker.Requests.Redrives;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Redriving;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Core.Records;

@@ -1,4 +1,3 @@
-using GoQueue.Broker.Requests.Schemas;
 using GoQueue.Broker.Schemas;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;

@@ -1,5 +1,4 @@
 using GoQueue.Broker.Redriving;
-using GoQueue.Broker.Requests.Redrives;
 using GoQueue.Broker.Schemas;
 using GoQueue.Core;
 using GoQueue.Metadata;

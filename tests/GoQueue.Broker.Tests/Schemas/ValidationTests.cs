@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using System.Text;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Delayed;
-using GoQueue.Broker.Requests.Schemas;
+using GoQueue.Broker.Delayed;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Schemas;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Core.Records;

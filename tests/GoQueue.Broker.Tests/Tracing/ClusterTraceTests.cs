@@ -1,5 +1,5 @@
-using GoQueue.Broker.Requests.Tracing;
 using GoQueue.Broker.Tests.Fixtures;
+using GoQueue.Broker.Tracing;
 using GoQueue.Core;
 using GoQueue.Metadata.Topics;
 using GoQueue.Testing;

@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
-using GoQueue.Broker.Requests.Groups;
-using GoQueue.Broker.Requests.Tracing;
+using GoQueue.Broker.Groups;
 using GoQueue.Broker.Tests.Fixtures;
+using GoQueue.Broker.Tracing;
 using GoQueue.Core;
 using GoQueue.Storage.Directories;
 using GoQueue.Testing;

@@ -1,6 +1,5 @@
-using GoQueue.Broker.Requests.Groups;
-using GoQueue.Broker.Requests.Delayed;
-using GoQueue.Broker.Requests.Tracing;
+using GoQueue.Broker.Delayed;
+using GoQueue.Broker.Groups;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Broker.Tracing;
 using GoQueue.Core;

@@ -1,5 +1,4 @@
 using System.Text;
-using GoQueue.Broker.Requests.Tracing;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Broker.Tracing;
 using GoQueue.Core;

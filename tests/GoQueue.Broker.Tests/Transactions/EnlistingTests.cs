@@ -1,8 +1,8 @@
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Delayed;
-using GoQueue.Broker.Requests.Groups;
-using GoQueue.Broker.Requests.Transactions;
+using GoQueue.Broker.Delayed;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.Tests.Fixtures;
+using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Groups;

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Transactions;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Broker.Transactions;
 using GoQueue.Core;

@@ -1,6 +1,6 @@
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Transactions;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.Tests.Fixtures;
+using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Transactions;

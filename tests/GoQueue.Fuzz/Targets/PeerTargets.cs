@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
-using GoQueue.Broker.Forwarding;
 using GoQueue.Server.Peers.Protocol;
 
 namespace GoQueue.Fuzz.Targets;

@@ -2,7 +2,6 @@ using System.Text;
 using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Delayed.Operations;
 using GoQueue.Broker.Delayed.Recurring;
-using GoQueue.Broker.Requests.Delayed;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Partitions;

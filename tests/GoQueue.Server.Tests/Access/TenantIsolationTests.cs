@@ -1,6 +1,6 @@
 using System.Text.Json;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Transactions;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Transactions;
 using GoQueue.Kafka.Records;
 using GoQueue.Kafka.Transactions;
 using GoQueue.Metadata.Transactions;

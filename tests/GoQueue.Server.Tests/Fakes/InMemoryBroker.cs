@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Producers;
+using GoQueue.Broker.Topics;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Topics;

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 
 namespace GoQueue.Server.Tests.Fixtures;

@@ -1,6 +1,6 @@
-using GoQueue.Broker.Requests;
-using GoQueue.Core;
 using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Operations;
+using GoQueue.Core;
 
 namespace GoQueue.Server.Tests.Forwarding;
 

@@ -1,10 +1,10 @@
 using System.Diagnostics;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Topics;
-using GoQueue.Broker.Forwarding;
 using GoQueue.Testing;
 
 namespace GoQueue.Server.Tests.Forwarding;

@@ -1,13 +1,12 @@
 using System.Diagnostics.Metrics;
 using System.Net;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Forwarding;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Brokers;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Topics;
-using GoQueue.Broker.Forwarding;
 using GoQueue.Server.Peers;
 using GoQueue.Testing;
 using Microsoft.Extensions.DependencyInjection;

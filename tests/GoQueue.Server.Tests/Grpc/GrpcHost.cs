@@ -1,6 +1,8 @@
 using System.Net;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Groups;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Producers;
+using GoQueue.Broker.Topics;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Server.Configuration;

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Google.Protobuf;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Topics;
 using GoQueue.Contracts.V1;
 using GoQueue.Core;
 using GoQueue.Core.Records;

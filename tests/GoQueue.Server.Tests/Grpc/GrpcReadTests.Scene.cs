@@ -1,5 +1,5 @@
 using System.Text;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
 using GoQueue.Contracts.V1;
 using GoQueue.Core;
 using GoQueue.Core.Records;
@@ -27,7 +27,7 @@ public sealed partial class GrpcReadTests
 
     private static async Task AppendAsync(GrpcHost host, byte[] batch)
     {
-        PublishReceipt receipt = await host.Broker.PublishAsync(new Broker.Requests.PublishRequest(Partition(host), SharedBuffer.CopyOf(batch), Broker.Requests.Acks.All));
+        PublishReceipt receipt = await host.Broker.PublishAsync(new Broker.Operations.PublishRequest(Partition(host), SharedBuffer.CopyOf(batch), Broker.Operations.Acks.All));
         Assert.True(receipt.IsOk, receipt.Error.ToString());
     }
 

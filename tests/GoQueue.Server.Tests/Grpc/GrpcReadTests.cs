@@ -1,5 +1,5 @@
 using System.Text;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
 using GoQueue.Contracts.V1;
 using GoQueue.Core;
 using GoQueue.Core.Records;

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text.Json;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Brokers;

@@ -1,8 +1,8 @@
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Kafka.Records;
 using GoQueue.Server.Tests.Fixtures;
-using Fetch = GoQueue.Broker.Requests.FetchRequest;
+using Fetch = GoQueue.Broker.Operations.FetchRequest;
 
 namespace GoQueue.Server.Tests.Kafka;
 

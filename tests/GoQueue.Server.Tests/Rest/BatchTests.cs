@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text.Json;
-using GoQueue.Broker.Requests;
 using GoQueue.Core;
 using GoQueue.Server.Tests.Fixtures;
 

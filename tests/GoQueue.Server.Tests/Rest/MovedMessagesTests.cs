@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Topics;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Topics;

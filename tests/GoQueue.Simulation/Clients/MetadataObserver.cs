@@ -1,5 +1,5 @@
 using System.Globalization;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Controller;
 using GoQueue.Core;
 using GoQueue.History.Events;
 using GoQueue.Metadata.Events;

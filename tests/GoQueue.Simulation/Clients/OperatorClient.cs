@@ -1,4 +1,4 @@
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Controller;
 using GoQueue.Core;
 using GoQueue.Metadata.Topics;
 

@@ -1,12 +1,13 @@
 using GoQueue.Broker;
 using GoQueue.Broker.Controller;
+using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Producers;
 using GoQueue.Broker.Registration;
 using GoQueue.Broker.Replication;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Delayed;
-using GoQueue.Broker.Requests.Groups;
-using GoQueue.Broker.Requests.Transactions;
+using GoQueue.Broker.Topics;
+using GoQueue.Broker.Transactions;
 using GoQueue.Consensus;
 using GoQueue.Consensus.Formation;
 using GoQueue.Core;

@@ -1,7 +1,10 @@
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Delayed;
-using GoQueue.Broker.Requests.Groups;
-using GoQueue.Broker.Requests.Transactions;
+using GoQueue.Broker.Controller;
+using GoQueue.Broker.Delayed;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Producers;
+using GoQueue.Broker.Topics;
+using GoQueue.Broker.Transactions;
 using GoQueue.Core.Peers;
 using GoQueue.Metadata;
 using GoQueue.Simulation.World;

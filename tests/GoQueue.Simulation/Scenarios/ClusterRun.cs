@@ -1,7 +1,7 @@
 using GoQueue.Broker.Controller;
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.Replication;
-using GoQueue.Broker.Requests;
 using GoQueue.Consensus;
 using GoQueue.Core;
 using GoQueue.History.Checking;

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Text;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Delayed;
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
 

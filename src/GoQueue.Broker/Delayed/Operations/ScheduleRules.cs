@@ -1,5 +1,4 @@
 using System.Buffers;
-using GoQueue.Broker.Requests.Delayed;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
 

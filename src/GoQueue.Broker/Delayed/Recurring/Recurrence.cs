@@ -1,5 +1,4 @@
 using Cronos;
-using GoQueue.Broker.Requests.Delayed;
 using GoQueue.Core;
 
 namespace GoQueue.Broker.Delayed.Recurring;

@@ -1,7 +1,6 @@
 using GoQueue.Broker.Delayed.Operations;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Delayed;
 using GoQueue.Broker.Schemas;
 using GoQueue.Core;
 using GoQueue.Core.Records;

@@ -1,6 +1,6 @@
 using System.Buffers;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Groups;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
 

@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Text;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
 

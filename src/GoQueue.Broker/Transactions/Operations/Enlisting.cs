@@ -1,4 +1,4 @@
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
 
 namespace GoQueue.Broker.Transactions.Operations;
 

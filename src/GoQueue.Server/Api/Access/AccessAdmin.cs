@@ -1,4 +1,3 @@
-using GoQueue.Broker.Requests;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Commands;

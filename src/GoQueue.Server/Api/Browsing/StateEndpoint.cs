@@ -1,10 +1,10 @@
 using System.ComponentModel;
 using System.Globalization;
 using System.Text.Json;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Delayed;
-using GoQueue.Broker.Requests.Groups;
-using GoQueue.Broker.Requests.Tracing;
+using GoQueue.Broker.Delayed;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Tracing;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Access;

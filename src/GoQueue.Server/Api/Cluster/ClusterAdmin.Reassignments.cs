@@ -1,5 +1,5 @@
 using Google.Protobuf.Collections;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Controller;
 using GoQueue.Core;
 using GoQueue.Metadata.Policy;
 using GoQueue.Metadata.Topics;

@@ -1,4 +1,5 @@
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Controller;
+using GoQueue.Broker.Replication;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Brokers;

@@ -1,4 +1,4 @@
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Controller;
 
 namespace GoQueue.Server.Api.Cluster;
 

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using GoQueue.Broker.Forwarding;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Server.Runtime;

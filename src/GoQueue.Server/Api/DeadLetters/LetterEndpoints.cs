@@ -1,6 +1,6 @@
 using System.Text.Json;
+using GoQueue.Broker.Groups;
 using GoQueue.Broker.Redriving;
-using GoQueue.Broker.Requests.Groups;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Access;

@@ -1,4 +1,4 @@
-using GoQueue.Broker.Requests.Redrives;
+using GoQueue.Broker.Redriving;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Tenants;
@@ -30,7 +30,7 @@ internal sealed class RedriveAdmin(BrokerPorts broker, AccessGate access)
             ReasonPart = request.HasReasonPart ? request.ReasonPart : null,
             Group = request.HasGivenUpBy ? TenantName.Own(request.GivenUpBy) : null,
             Key = request.HasKey ? request.Key : null,
-            Letters = request.Letters.Count > 0 ? [.. request.Letters.Select(static letter => new Broker.Requests.Redrives.LetterPlace(letter.Partition, letter.Offset))] : null,
+            Letters = request.Letters.Count > 0 ? [.. request.Letters.Select(static letter => new Broker.Redriving.LetterPlace(letter.Partition, letter.Offset))] : null,
             Ends = request.Ends.Count > 0 ? [.. request.Ends] : null,
             To = request.HasTargetTopic ? request.TargetTopic : null,
             IsDiscard = request.Discard,

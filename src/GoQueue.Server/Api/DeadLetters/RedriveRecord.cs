@@ -1,5 +1,5 @@
 using System.Threading.Channels;
-using GoQueue.Broker.Requests.Redrives;
+using GoQueue.Broker.Redriving;
 using GoQueue.Metadata.Access;
 using GoQueue.Server.Security;
 using GoQueue.Server.Security.Audit;

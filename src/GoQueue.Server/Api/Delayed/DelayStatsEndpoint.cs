@@ -1,6 +1,6 @@
 using System.ComponentModel;
 using System.Text.Json;
-using GoQueue.Broker.Requests.Delayed;
+using GoQueue.Broker.Delayed;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Topics;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using GoQueue.Broker.Requests.Delayed;
+using GoQueue.Broker.Delayed;
 using GoQueue.Core;
 using GoQueue.Metadata.Planning;
 using GoQueue.Metadata.Topics;

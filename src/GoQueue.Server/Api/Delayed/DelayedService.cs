@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Text;
 using Google.Protobuf;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Delayed;
+using GoQueue.Broker.Delayed;
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Access;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using GoQueue.Broker.Requests.Groups;
+using GoQueue.Broker.Groups;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Planning;

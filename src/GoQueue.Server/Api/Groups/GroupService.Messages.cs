@@ -1,5 +1,5 @@
 using Google.Protobuf.Collections;
-using GoQueue.Broker.Requests.Groups;
+using GoQueue.Broker.Groups;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
 using GoQueue.Server.Protocols.Grpc;

@@ -1,5 +1,5 @@
 using System.Text;
-using GoQueue.Broker.Requests.Groups;
+using GoQueue.Broker.Groups;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using Google.Protobuf;

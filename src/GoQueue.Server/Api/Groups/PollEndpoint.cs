@@ -1,5 +1,5 @@
 using System.Text.Json;
-using GoQueue.Broker.Requests.Groups;
+using GoQueue.Broker.Groups;
 using GoQueue.Core;
 using GoQueue.Metadata.Groups;
 using GoQueue.Server.Protocols.Rest;

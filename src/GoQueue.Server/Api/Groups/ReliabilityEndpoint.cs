@@ -1,6 +1,6 @@
 using System.ComponentModel;
 using System.Text.Json;
-using GoQueue.Broker.Requests.Groups;
+using GoQueue.Broker.Groups;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Topics;

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using GoQueue.Broker.Requests.Groups;
+using GoQueue.Broker.Groups;
 using GoQueue.Core;
 using GoQueue.Server.Api.Publishing.Rest;
 using GoQueue.Server.Protocols.Rest;

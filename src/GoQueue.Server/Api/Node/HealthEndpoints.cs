@@ -1,4 +1,4 @@
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Controller;
 using GoQueue.Metadata.Quorum;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Configuration.Credentials;

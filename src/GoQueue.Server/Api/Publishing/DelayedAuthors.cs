@@ -1,4 +1,4 @@
-using GoQueue.Broker.Requests.Delayed;
+using GoQueue.Broker.Delayed;
 using GoQueue.Server.Security;
 using V1 = GoQueue.Contracts.V1;
 

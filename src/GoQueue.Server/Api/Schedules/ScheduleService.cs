@@ -1,4 +1,4 @@
-using GoQueue.Broker.Requests.Delayed;
+using GoQueue.Broker.Delayed;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Access;

@@ -1,5 +1,5 @@
 using Google.Protobuf.Collections;
-using GoQueue.Broker.Requests.Schemas;
+using GoQueue.Broker.Schemas;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Schemas;

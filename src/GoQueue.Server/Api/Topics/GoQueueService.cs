@@ -1,6 +1,8 @@
 using GoQueue.Broker.Forwarding;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Groups;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Producers;
+using GoQueue.Broker.Topics;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Topics;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using GoQueue.Broker.Forwarding;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Groups;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Metadata.Planning;
 using GoQueue.Metadata.Topics;

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Topics;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Topics;

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Controller;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Topics;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Topics;

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using GoQueue.Broker.Requests.Tracing;
 using GoQueue.Broker.Tracing;
 
 namespace GoQueue.Server.Api.Traces;

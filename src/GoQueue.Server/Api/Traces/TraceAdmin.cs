@@ -1,4 +1,4 @@
-using GoQueue.Broker.Requests.Tracing;
+using GoQueue.Broker.Tracing;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
 using GoQueue.Server.Runtime;

@@ -1,4 +1,4 @@
-using GoQueue.Broker.Requests.Tracing;
+using GoQueue.Broker.Tracing;
 using GoQueue.Server.Protocols.OpenApi;
 using static GoQueue.Server.Protocols.OpenApi.CommonDocs;
 using V1 = GoQueue.Contracts.V1;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using GoQueue.Broker.Requests.Tracing;
+using GoQueue.Broker.Tracing;
 using GoQueue.Contracts.Json;
 using GoQueue.Core;
 using GoQueue.Server.Configuration;

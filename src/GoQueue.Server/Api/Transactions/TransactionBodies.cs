@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using System.Text.Json.Serialization;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Transactions;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Server.Api.Groups;
 

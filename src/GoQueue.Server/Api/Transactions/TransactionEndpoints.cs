@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text.Json.Serialization.Metadata;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Groups;
-using GoQueue.Broker.Requests.Transactions;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Metadata.Topics;
 using GoQueue.Metadata.Transactions;

@@ -1,5 +1,5 @@
 using GoQueue.Broker.Forwarding;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
 using GoQueue.Contracts.Rpc;
 using GoQueue.Core;
 using GoQueue.Server.Errors;

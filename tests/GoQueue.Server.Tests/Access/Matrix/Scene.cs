@@ -1,5 +1,5 @@
 using System.Text.Json;
-using GoQueue.Broker.Requests.Redrives;
+using GoQueue.Broker.Redriving;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Schemas;

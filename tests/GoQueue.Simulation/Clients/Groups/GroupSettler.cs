@@ -1,5 +1,5 @@
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Groups;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Metadata.Topics;
 

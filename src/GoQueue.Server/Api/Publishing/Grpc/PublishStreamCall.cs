@@ -1,6 +1,7 @@
 using System.Runtime.ExceptionServices;
 using GoQueue.Broker.Forwarding;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Topics;
 using GoQueue.Core;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Server.Configuration;

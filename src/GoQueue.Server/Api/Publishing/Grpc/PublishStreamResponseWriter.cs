@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text;
 using Google.Protobuf;
 using GoQueue.Broker.Forwarding;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Server.Protocols.Grpc.Wire;
 using Grpc.Core;

@@ -1,5 +1,5 @@
 using System.Text;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Topics;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Topics;

@@ -1,7 +1,8 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
 using GoQueue.Broker.Forwarding;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Topics;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Access;

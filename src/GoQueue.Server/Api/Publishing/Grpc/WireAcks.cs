@@ -1,4 +1,4 @@
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Publishing.Grpc;

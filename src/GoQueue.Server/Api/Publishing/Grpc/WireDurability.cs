@@ -1,4 +1,4 @@
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
 using GoQueue.Server.Protocols.Grpc.Wire;
 
 namespace GoQueue.Server.Api.Publishing.Grpc;

@@ -1,4 +1,4 @@
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
 
 namespace GoQueue.Server.Api.Publishing.Rest;
 

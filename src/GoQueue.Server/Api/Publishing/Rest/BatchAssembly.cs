@@ -1,6 +1,6 @@
 using System.Text.Json;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Delayed;
+using GoQueue.Broker.Delayed;
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Topics;

@@ -1,7 +1,7 @@
 using System.Text.Json;
+using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Forwarding;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Delayed;
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Topics;

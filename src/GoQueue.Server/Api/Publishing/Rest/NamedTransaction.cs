@@ -1,6 +1,6 @@
 using System.Text.Json;
-using GoQueue.Broker.Requests;
-using GoQueue.Broker.Requests.Transactions;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Server.Protocols.Rest.Json;
 

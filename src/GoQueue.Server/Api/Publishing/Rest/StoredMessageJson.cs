@@ -1,5 +1,5 @@
 using System.Text.Json;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
 
 namespace GoQueue.Server.Api.Publishing.Rest;
 

@@ -1,5 +1,5 @@
 using System.Buffers;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Server.Protocols.Grpc;

@@ -1,4 +1,4 @@
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
 using Grpc.Core;
 
 namespace GoQueue.Server.Api.Reading.Grpc;

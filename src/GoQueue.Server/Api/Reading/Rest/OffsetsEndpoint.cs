@@ -1,5 +1,5 @@
 using System.Text.Json;
-using GoQueue.Broker.Requests;
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Server.Protocols.Rest;
 using GoQueue.Server.Security.Tenants;

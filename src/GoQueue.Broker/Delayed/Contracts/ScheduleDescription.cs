@@ -1,0 +1,13 @@
+using GoQueue.Core;
+
+namespace GoQueue.Broker.Delayed;
+
+/// <summary>A recurring schedule of a topic.</summary>
+/// <param name="Partition">Where its messages go.</param>
+/// <param name="NextRun">When the next message is due.</param>
+/// <param name="Batch">A record batch with its message; empty in a list.</param>
+public sealed record ScheduleDescription(string Name, PartitionIndex Partition, ScheduleRule Rule, UnixMillis NextRun, ReadOnlyMemory<byte> Batch)
+{
+    /// <summary>Who made it: a user, or an address. Null when that is not known.</summary>
+    public string? Producer { get; init; }
+}

@@ -1,0 +1,19 @@
+using GoQueue.Core;
+
+namespace GoQueue.Broker.Delayed;
+
+/// <summary>When a recurring schedule is due: every so often, or by a cron expression.</summary>
+public sealed record ScheduleRule
+{
+    /// <summary>Milliseconds from one run to the next; 0 with a cron expression.</summary>
+    public long EveryMillis { get; init; }
+
+    /// <summary>Five fields, or six with seconds first; empty with an interval.</summary>
+    public string Cron { get; init; } = string.Empty;
+
+    /// <summary>IANA name of the zone that the cron expression is read in; empty is UTC.</summary>
+    public string TimeZone { get; init; } = string.Empty;
+
+    /// <summary>No run before it; with an interval the first run is then. None: from now on.</summary>
+    public UnixMillis StartAt { get; init; } = UnixMillis.None;
+}

@@ -1,0 +1,25 @@
+using GoQueue.Core;
+
+namespace GoQueue.Broker.Groups;
+
+/// <summary>Leased messages, by partition. Owns references on its buffers until disposed.</summary>
+public sealed class PollResult(IReadOnlyList<PolledPartition> partitions) : IDisposable
+{
+    public IReadOnlyList<PolledPartition> Partitions { get; } = partitions;
+
+    /// <summary>For the next poll of a member of an exclusive group; nothing for others.</summary>
+    public ReceivedDeliveries Received { get; init; } = ReceivedDeliveries.Nothing;
+
+    public int MessageCount => Partitions.Sum(partition => partition.Leases.Sum(lease => lease.Count));
+
+    public void Dispose()
+    {
+        foreach (PolledPartition partition in Partitions)
+        {
+            foreach (BufferSlice slice in partition.Slices)
+            {
+                slice.Buffer.Release();
+            }
+        }
+    }
+}

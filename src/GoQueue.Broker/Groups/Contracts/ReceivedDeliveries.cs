@@ -1,0 +1,93 @@
+using System.Buffers;
+using System.Buffers.Text;
+using GoQueue.Core;
+using GoQueue.Core.Fields;
+
+namespace GoQueue.Broker.Groups;
+
+/// <summary>
+/// The newest delivery that a member of an exclusive group got from each of its partitions. The answer to a poll says it, and the member gives it back with the next one: a leader that has
+/// handed out something else since then knows that it never arrived.
+/// </summary>
+public sealed class ReceivedDeliveries
+{
+    /// <summary>Of a member that has got nothing yet.</summary>
+    public static readonly ReceivedDeliveries Nothing = new([]);
+
+    private const byte Version = 1;
+    private const int EntrySize = 16 + 4 + 8;
+
+    private readonly SortedDictionary<TopicPartition, long> newest;
+
+    private ReceivedDeliveries(SortedDictionary<TopicPartition, long> newest) => this.newest = newest;
+
+    /// <summary>0 when nothing came from there.</summary>
+    public long Of(TopicPartition partition) => newest.GetValueOrDefault(partition);
+
+    /// <summary>After another poll.</summary>
+    /// <param name="assigned">Others are forgotten.</param>
+    public ReceivedDeliveries With(IReadOnlyList<PolledPartition> polled, IEnumerable<TopicPartition> assigned)
+    {
+        SortedDictionary<TopicPartition, long> next = [];
+        foreach (TopicPartition partition in assigned)
+        {
+            if (newest.TryGetValue(partition, out long delivery))
+            {
+                next.Add(partition, delivery);
+            }
+        }
+
+        foreach (PolledPartition one in polled.Where(static one => one.Leases.Count > 0))
+        {
+            next[one.Partition] = one.Leases[0].Delivery;
+        }
+
+        return new ReceivedDeliveries(next);
+    }
+
+    /// <summary>The text that callers get and give back: base64url, without padding; empty for nothing.</summary>
+    public override string ToString()
+    {
+        if (newest.Count == 0)
+        {
+            return string.Empty;
+        }
+
+        ArrayBufferWriter<byte> to = new(1 + (newest.Count * EntrySize));
+        to.WriteByte(Version);
+        foreach ((TopicPartition partition, long delivery) in newest)
+        {
+            to.WriteGuid(partition.Topic.Value);
+            to.WriteInt32(partition.Partition.Value);
+            to.WriteInt64(delivery);
+        }
+
+        return Base64Url.EncodeToString(to.WrittenSpan);
+    }
+
+    /// <summary>False for anything that <see cref="ToString"/> does not make.</summary>
+    public static bool TryParse(string text, out ReceivedDeliveries received)
+    {
+        received = Nothing;
+        if (text.Length == 0)
+        {
+            return true;
+        }
+
+        if (!Base64Url.IsValid(text, out int length) || length <= 1 || length % EntrySize != 1)
+        {
+            return false;
+        }
+
+        FieldReader from = new(Base64Url.DecodeFromChars(text));
+        bool isKnown = from.ReadByte() == Version;
+        SortedDictionary<TopicPartition, long> newest = [];
+        while (isKnown && !from.IsAtEnd)
+        {
+            newest[new TopicPartition(new TopicId(from.ReadGuid()), new PartitionIndex(from.ReadInt32()))] = from.ReadInt64();
+        }
+
+        received = new ReceivedDeliveries(newest);
+        return isKnown;
+    }
+}

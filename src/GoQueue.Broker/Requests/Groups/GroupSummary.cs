@@ -1,5 +1,0 @@
-using GoQueue.Metadata.Groups;
-
-namespace GoQueue.Broker.Requests.Groups;
-
-public sealed record GroupSummary(string Group, GroupType Type, GroupState State, int MemberCount);

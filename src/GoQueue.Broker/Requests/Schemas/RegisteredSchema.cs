@@ -1,6 +1,0 @@
-using GoQueue.Metadata.Schemas;
-
-namespace GoQueue.Broker.Requests.Schemas;
-
-/// <summary>A schema as a version of a subject.</summary>
-public sealed record RegisteredSchema(string Subject, SubjectVersion Version, SchemaImage Schema);

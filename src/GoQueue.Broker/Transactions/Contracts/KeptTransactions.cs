@@ -1,0 +1,187 @@
+using GoQueue.Broker.Operations;
+using GoQueue.Core;
+using GoQueue.Metadata.Transactions;
+
+namespace GoQueue.Broker.Transactions;
+
+/// <summary>
+/// The transactions of clients that keep their identity from one to the next, as Kafka's do before version 4 (ADR 0043), at one connection. Such a client does not say which transaction it means, so a
+/// late copy of a request could hit the next one. Therefore a transaction belongs to the connection that opened it: on any other, requests for it are refused with UnknownProducer, which tells the client
+/// to abort and to exchange its identity. One request at a time.
+/// </summary>
+public sealed class KeptTransactions(ITransactionRequests transactions)
+{
+    /// <summary>Transactional ids at one connection.</summary>
+    private const int MaxClients = 1000;
+
+    private readonly Dictionary<string, Client> clients = new(StringComparer.Ordinal);
+
+    /// <summary>As <see cref="ITransactionRequests.BeginAsync"/>; the transaction is opened later.</summary>
+    public async ValueTask<Result<ProducerIdentity>> BeginAsync(BeginRequest request, CancellationToken cancellationToken)
+    {
+        clients.Remove(request.TransactionalId);
+        if (!(await transactions.BeginAsync(request with { IsOpened = false }, cancellationToken)).TryGet(out TransactionImage? begun, out Error refused))
+        {
+            return refused;
+        }
+
+        ProducerIdentity identity = IdentityOf(begun.Current);
+        Remember(request.TransactionalId, new Client(identity, identity, IsOpen: false));
+        return identity;
+    }
+
+    /// <summary>The client is about to write to the partitions, or to move positions; opens the transaction if need be. Codes: UnknownProducer (abort, and exchange the identity), InvalidProducerEpoch (fenced), ConcurrentTransactions.</summary>
+    public async ValueTask<Error> RegisterAsync(string transactionalId, ProducerIdentity identity, IReadOnlyList<TopicPartition> partitions, CancellationToken cancellationToken)
+    {
+        if (!(await FindAsync(transactionalId, identity, cancellationToken)).TryGet(out Client client, out Error refused))
+        {
+            return refused;
+        }
+
+        if (client.IsOpen && partitions.Count == 0)
+        {
+            return default;
+        }
+
+        TransactionReference transaction = new(transactionalId, client.Transaction) { Opens = !client.IsOpen };
+        Error error = await transactions.RegisterAsync(transaction, partitions, cancellationToken);
+        if (error.Code == ErrorCode.None)
+        {
+            Remember(transactionalId, client with { IsOpen = true });
+        }
+
+        return Told(transactionalId, error);
+    }
+
+    /// <summary>Commits or aborts. Codes: as of a registration, and OutcomeUnknown.</summary>
+    public async ValueTask<Error> EndAsync(string transactionalId, ProducerIdentity identity, bool isCommit, CancellationToken cancellationToken)
+    {
+        if (!clients.TryGetValue(transactionalId, out Client client) || client.Identity != identity || !client.IsOpen)
+        {
+            return await RepeatEndAsync(transactionalId, identity, isCommit, cancellationToken);
+        }
+
+        Result<ProducerIdentity> ended = await transactions.EndAsync(new TransactionReference(transactionalId, client.Transaction) { KeepsIdentity = true }, isCommit, cancellationToken);
+        if (ended.IsOk)
+        {
+            Remember(transactionalId, new Client(identity, ended.Value, IsOpen: false));
+        }
+
+        return Told(transactionalId, ended.Error);
+    }
+
+    /// <summary>
+    /// The open transaction that a client means at a leader; with a partition only when that was registered: nothing that comes late opens one. Codes: TransactionEnded, and those of the metadata log.
+    /// </summary>
+    /// <param name="here">What this node knows; others are asked before a refusal.</param>
+    public static async ValueTask<Result<ProducerIdentity>> FindOpenAsync(
+        ITransactionRequests transactions, TransactionRegistry here, TransactionReference client, TopicPartition? partition,
+        CancellationToken cancellationToken)
+    {
+        if (FindOpen(here, client, partition) is { } known)
+        {
+            return known;
+        }
+
+        return !(await transactions.ListAsync(cancellationToken)).TryGet(out TransactionRegistry? all, out Error unsure) ? unsure
+            : FindOpen(all, client, partition) is { } found ? found
+            : new Error(ErrorCode.TransactionEnded, $"producer {client.Producer.Id} has no open transaction that allows this");
+    }
+
+    /// <summary>The same, when it is known here.</summary>
+    public static ProducerIdentity? FindOpen(TransactionRegistry here, TransactionReference client, TopicPartition? partition) =>
+        here.TryGet(client.Producer.Id, out TransactionImage? known)
+            && known.Name == client.TransactionalId // the caller was authorized for this name, not for the producer id
+            && known.State == TransactionState.Ongoing
+            && known.MeantBy(new TransactionId(client.Producer.Id, client.Producer.Epoch)) == known.Current
+            && (partition is not { } one || known.IsRegistered(one))
+            ? IdentityOf(known.Current)
+            : null;
+
+    /// <summary>
+    /// Nothing is open at this connection: the client got no answer the first time, or this is late. What is open elsewhere is aborted before the client is told to do so: a copy of this request that is still
+    /// under way there must not commit it behind its back.
+    /// </summary>
+    private async ValueTask<Error> RepeatEndAsync(string transactionalId, ProducerIdentity identity, bool isCommit, CancellationToken cancellationToken)
+    {
+        if (!(await LookUpAsync(transactionalId, identity, cancellationToken)).TryGet(out TransactionImage? known, out Error refused))
+        {
+            return refused;
+        }
+
+        if (known.State == TransactionState.Ongoing)
+        {
+            Error failed = (await transactions.CancelAsync(transactionalId, cancellationToken)).Error;
+            return failed.Code is ErrorCode.None or ErrorCode.TransactionEnded ? await RepeatEndAsync(transactionalId, identity, isCommit, cancellationToken) : failed;
+        }
+
+        if (!isCommit)
+        {
+            return default;
+        }
+
+        return known.EndedAs != TransactionEnd.Committed ? MustExchange(transactionalId)
+            : (await transactions.EndAsync(new TransactionReference(transactionalId, IdentityOf(known.Ended)), isCommit, cancellationToken)).Error; // waits until it is seen everywhere, like the first one
+    }
+
+    private async ValueTask<Result<Client>> FindAsync(string transactionalId, ProducerIdentity identity, CancellationToken cancellationToken)
+    {
+        if (clients.TryGetValue(transactionalId, out Client client) && client.Identity == identity)
+        {
+            return client;
+        }
+
+        return !(await LookUpAsync(transactionalId, identity, cancellationToken)).TryGet(out TransactionImage? known, out Error refused) ? refused
+            : known.State == TransactionState.Ongoing ? MustExchange(transactionalId)
+            : new Client(identity, IdentityOf(known.Current), IsOpen: false);
+    }
+
+    /// <summary>Of a client that this connection does not know.</summary>
+    private async ValueTask<Result<TransactionImage>> LookUpAsync(string transactionalId, ProducerIdentity identity, CancellationToken cancellationToken)
+    {
+        if (!(await transactions.ListAsync(cancellationToken)).TryGet(out TransactionRegistry? all, out Error unsure))
+        {
+            return unsure;
+        }
+
+        TransactionId client = new(identity.Id, identity.Epoch);
+        return !all.TryGet(transactionalId, out TransactionImage? known) ? MustExchange(transactionalId)
+            : !known.MayExchange(client) ? new Error(ErrorCode.InvalidProducerEpoch,
+                $"this producer was fenced by a newer client with the transactional id {transactionalId}; give each running client its "
+                + "own id")
+            : known.MeantBy(client) != known.Current ? MustExchange(transactionalId)
+            : known;
+    }
+
+    private Error Told(string transactionalId, Error error)
+    {
+        if (error.Code is not (ErrorCode.PreconditionFailed or ErrorCode.TransactionEnded or ErrorCode.UnknownTransaction))
+        {
+            return error;
+        }
+
+        clients.Remove(transactionalId);
+        return MustExchange(transactionalId);
+    }
+
+    private void Remember(string transactionalId, Client client)
+    {
+        if (clients.Count >= MaxClients && !clients.ContainsKey(transactionalId))
+        {
+            clients.Clear(); // they exchange their identities
+        }
+
+        clients[transactionalId] = client;
+    }
+
+    private static Error MustExchange(string transactionalId) =>
+        new(ErrorCode.UnknownProducer,
+            $"the transaction of {transactionalId} has ended or was opened on another connection; abort it and initialize the producer "
+            + "again");
+
+    private static ProducerIdentity IdentityOf(TransactionId id) => new(id.Producer, id.Epoch);
+
+    /// <param name="Identity">That the client keeps.</param>
+    /// <param name="Transaction">The open one, or the next.</param>
+    private readonly record struct Client(ProducerIdentity Identity, ProducerIdentity Transaction, bool IsOpen);
+}
