@@ -59,7 +59,12 @@ public sealed class BrokerNode : IAsyncDisposable
         FullTopics full = new();
         ScheduleTable schedules = new(corrected, due, schemas, full);
         TransactionTable written = new(transactions, environment, deliveries, schedules, options.Replication.Replica);
-        Partitions = new PartitionRequests(partitions, environment, deliveries, schedules, written, schemas, full, new FormatGate(metadata, environment.Peers));
+        OperationTable operations = new();
+        PartitionRequests.AddOperations(operations);
+        deliveries.AddOperations(operations);
+        schedules.AddOperations(operations);
+        written.AddOperations(operations);
+        Partitions = new PartitionRequests(partitions, environment, operations, written, schemas, full, new FormatGate(metadata, environment.Peers));
         Routes = PartitionRouter.Start(options, environment, Partitions, metadata);
         transactions.Start(options.Node, Routes);
         membership = GroupMembership.Start(options.Node, options.Groups, environment with { Time = environment.Sessions ?? environment.Time }, metadata, options.Replication.Replica);

@@ -28,22 +28,28 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
 
     private UnixMillis Now => UnixMillis.From(environment.Time);
 
-    /// <summary>The table of calls.</summary>
-    /// <param name="transaction">The operation takes effect when it is committed. Messages that are scheduled or changed can.</param>
-    public ValueTask<OperationReply> HandleAsync(PartitionLoop partition, PartitionOperation operation, ProducerIdentity? transaction = null)
+    public void AddOperations(OperationTable operations)
     {
-        ReadOnlySpan<byte> body = operation.Body.Span;
-        return operation.Kind switch
-        {
-            OperationKind.ScheduleMessages => ScheduleAsync(partition, operation, transaction),
-            OperationKind.ListScheduled when ScheduleQuestion.Read(body) is { } question => ListAsync(partition, question),
-            OperationKind.ChangeScheduled when ScheduleChange.Read(body) is { } change => ChangeAsync(partition, change, transaction),
-            OperationKind.CreateSchedule when RecurringOrder.Read(body) is { } order => recurring.CreateAsync(partition, order),
-            OperationKind.ListSchedules when RecurringQuestion.Read(body) is { } question => recurring.ListAsync(partition, question.Name),
-            OperationKind.DeleteSchedule when RecurringQuestion.Read(body) is { } question => recurring.DeleteAsync(partition, question.Name),
-            OperationKind.DescribeDelays when body.IsEmpty => DescribeAsync(partition),
-            _ => new(Malformed(operation)),
-        };
+        operations.Add(OperationKind.ScheduleMessages, call =>
+            ScheduleAsync(call.Partition, call.Operation, call.Transaction));
+        operations.Add(OperationKind.ListScheduled, call => ScheduleQuestion.Read(call.Body) is { } question
+            ? ListAsync(call.Partition, question)
+            : call.RejectAsync());
+        operations.Add(OperationKind.ChangeScheduled, call => ScheduleChange.Read(call.Body) is { } change
+            ? ChangeAsync(call.Partition, change, call.Transaction)
+            : call.RejectAsync());
+        operations.Add(OperationKind.CreateSchedule, call => RecurringOrder.Read(call.Body) is { } order
+            ? recurring.CreateAsync(call.Partition, order)
+            : call.RejectAsync());
+        operations.Add(OperationKind.ListSchedules, call => RecurringQuestion.Read(call.Body) is { } question
+            ? recurring.ListAsync(call.Partition, question.Name)
+            : call.RejectAsync());
+        operations.Add(OperationKind.DeleteSchedule, call => RecurringQuestion.Read(call.Body) is { } question
+            ? recurring.DeleteAsync(call.Partition, question.Name)
+            : call.RejectAsync());
+        operations.Add(OperationKind.DescribeDelays, call => call.Body.IsEmpty
+            ? DescribeAsync(call.Partition)
+            : call.RejectAsync());
     }
 
     /// <summary>What a transaction has scheduled may be due, and what it held back is free.</summary>

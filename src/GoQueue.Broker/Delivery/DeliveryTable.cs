@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Replication;
 using GoQueue.Core;
 using GoQueue.Core.Records;
@@ -35,27 +36,40 @@ internal sealed class DeliveryTable(DeliveryServices services)
     /// <summary>Leases have run out, and what becomes of their messages is not settled yet.</summary>
     public bool IsExpiring => deliveries.Values.Any(static delivery => delivery.IsExpiring);
 
-    /// <summary>The table of calls.</summary>
-    /// <param name="transaction">The operation takes effect when it is committed. Only settlements and commits can; both begin with the group.</param>
-    public ValueTask<OperationReply> HandleAsync(ILeaderPartition partition, PartitionOperation operation, CancellationToken cancellationToken, ProducerIdentity? transaction = null)
+    public void AddOperations(OperationTable operations)
     {
-        ReadOnlySpan<byte> body = operation.Body.Span;
-        return operation.Kind switch
-        {
-            OperationKind.LeaseMessages when LeaseRequest.Read(body) is { } request => LeaseAsync(partition, request),
-            OperationKind.SettleMessages when SettleOrder.Read(partition.Partition, body) is { } order => SettleAsync(partition, order, transaction),
-            OperationKind.CommitPosition when PositionOrder.Read(body) is { } order => CommitAsync(partition, order, transaction),
-            OperationKind.DescribePosition when GroupQuestion.Read(body) is { } group => DescribeAsync(partition, group, cancellationToken),
-            OperationKind.AwaitMessages when LeaseRequest.Read(body) is { } request => AwaitAsync(partition, request, operation.MaxWait, cancellationToken),
-            OperationKind.ReturnLeases when GroupQuestion.Read(body) is { } group => ReturnAsync(partition, group),
-            OperationKind.CountUnsettled when UnsettledQuestion.Read(body) is { } question => CountAsync(partition, question, cancellationToken),
-            OperationKind.DescribeMessages when MessagesQuestion.Read(body) is { } question => GroupDelivery.DescribeAsync(partition, question, deliveries.GetValueOrDefault((partition.Partition, question.Group))),
-            OperationKind.ForgetGroup when GroupQuestion.Read(body) is { } group => ForgetAsync(partition, group),
-            OperationKind.CountLeased when LeasedQuestion.Read(body) is { } question => new(LeasedQuestion.Reply(services.Consumers.CountOf(question.Group, question.Consumer))),
-            OperationKind.DescribeLanes => LaneTable.DescribeAsync(partition, group => deliveries.GetValueOrDefault((partition.Partition, group))),
-            _ => new(OperationReply.Refused(ErrorCode.MalformedRequest,
-                $"operation {operation.Kind} with {body.Length} bytes is not supported by this node")),
-        };
+        operations.Add(OperationKind.LeaseMessages, call => LeaseRequest.Read(call.Body) is { } request
+            ? LeaseAsync(call.Partition, request)
+            : call.RejectAsync());
+        operations.Add(OperationKind.SettleMessages, call => SettleOrder.Read(call.Partition.Partition, call.Body) is { } order
+            ? SettleAsync(call.Partition, order, call.Transaction)
+            : call.RejectAsync());
+        operations.Add(OperationKind.CommitPosition, call => PositionOrder.Read(call.Body) is { } order
+            ? CommitAsync(call.Partition, order, call.Transaction)
+            : call.RejectAsync());
+        operations.Add(OperationKind.DescribePosition, call => GroupQuestion.Read(call.Body) is { } group
+            ? DescribeAsync(call.Partition, group, call.Cancellation)
+            : call.RejectAsync());
+        operations.Add(OperationKind.AwaitMessages, call => LeaseRequest.Read(call.Body) is { } request
+            ? AwaitAsync(call.Partition, request, call.Operation.MaxWait, call.Cancellation)
+            : call.RejectAsync());
+        operations.Add(OperationKind.ReturnLeases, call => GroupQuestion.Read(call.Body) is { } group
+            ? ReturnAsync(call.Partition, group)
+            : call.RejectAsync());
+        operations.Add(OperationKind.CountUnsettled, call => UnsettledQuestion.Read(call.Body) is { } question
+            ? CountAsync(call.Partition, question, call.Cancellation)
+            : call.RejectAsync());
+        operations.Add(OperationKind.DescribeMessages, call => MessagesQuestion.Read(call.Body) is { } question
+            ? GroupDelivery.DescribeAsync(call.Partition, question, deliveries.GetValueOrDefault((call.Partition.Partition, question.Group)))
+            : call.RejectAsync());
+        operations.Add(OperationKind.ForgetGroup, call => GroupQuestion.Read(call.Body) is { } group
+            ? ForgetAsync(call.Partition, group)
+            : call.RejectAsync());
+        operations.Add(OperationKind.CountLeased, call => LeasedQuestion.Read(call.Body) is { } question
+            ? new(LeasedQuestion.Reply(services.Consumers.CountOf(question.Group, question.Consumer)))
+            : call.RejectAsync());
+        operations.Add(OperationKind.DescribeLanes, call =>
+            LaneTable.DescribeAsync(call.Partition, group => deliveries.GetValueOrDefault((call.Partition.Partition, group))));
     }
 
     /// <summary>Where a poll over several partitions begins, of those that this node leads: at the lowest number.</summary>

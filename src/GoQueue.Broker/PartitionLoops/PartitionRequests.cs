@@ -1,5 +1,3 @@
-using GoQueue.Broker.Delayed;
-using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Quotas;
 using GoQueue.Broker.Schemas;
@@ -10,7 +8,7 @@ using GoQueue.Core;
 namespace GoQueue.Broker.PartitionLoops;
 
 /// <summary>Finds the partition and asks its loop.</summary>
-internal sealed class PartitionRequests(PartitionTable partitions, BrokerEnvironment environment, DeliveryTable deliveries, ScheduleTable schedules, TransactionTable transactions, SchemaGate schemas, FullTopics full, FormatGate formats) : IPartitionRequests
+internal sealed class PartitionRequests(PartitionTable partitions, BrokerEnvironment environment, OperationTable operations, TransactionTable transactions, SchemaGate schemas, FullTopics full, FormatGate formats) : IPartitionRequests
 {
     public ValueTask<PublishReceipt> PublishAsync(PublishRequest request)
     {
@@ -96,9 +94,13 @@ internal sealed class PartitionRequests(PartitionTable partitions, BrokerEnviron
     public ValueTask<OperationReply> OperateAsync(TopicPartition partition, PartitionOperation operation, CancellationToken cancellationToken) =>
         !partitions.TryGet(partition, out PartitionLoop? loop, out Error error) ? new(OperationReply.Refused(error))
         : formats.Refuse(operation.Kind) is { } tooNew ? new(OperationReply.Refused(tooNew))
-        : operation.Kind is OperationKind.EndTransaction or OperationKind.Enlist ? transactions.HandleAsync(loop, operation, cancellationToken)
-        : operation.Kind is >= OperationKind.ScheduleMessages and <= OperationKind.DescribeDelays ? schedules.HandleAsync(loop, operation)
-        : operation.Kind == OperationKind.MeasureLog ? new(PartitionSize.Reply(loop.SizeBytes))
-        : operation.Kind == OperationKind.DeleteMessages ? loop.DeleteMessagesAsync(operation.Body, operation.MaxWait, cancellationToken)
-        : deliveries.HandleAsync(loop, operation, cancellationToken);
+        : operations.HandleAsync(new OperationCall(loop, operation, cancellationToken));
+
+    /// <summary>Adds the operations on the log itself.</summary>
+    public static void AddOperations(OperationTable table)
+    {
+        table.Add(OperationKind.MeasureLog, static call => new(PartitionSize.Reply(call.Partition.SizeBytes)));
+        table.Add(OperationKind.DeleteMessages, static call =>
+            call.Partition.DeleteMessagesAsync(call.Operation.Body, call.Operation.MaxWait, call.Cancellation));
+    }
 }

@@ -62,13 +62,15 @@ internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvi
         }
     }
 
-    public ValueTask<OperationReply> HandleAsync(PartitionLoop partition, PartitionOperation operation, CancellationToken cancellationToken) => operation.Kind switch
+    public void AddOperations(OperationTable operations)
     {
-        OperationKind.EndTransaction when EndOrder.Read(operation.Body.Span) is { } orders => EndAllAsync(partition, orders),
-        OperationKind.Enlist when Enlistment.Read(operation) is { } enlistment => EnlistAsync(partition, enlistment, cancellationToken),
-        _ => new(OperationReply.Refused(ErrorCode.MalformedRequest,
-            $"operation {operation.Kind} with {operation.Body.Length} bytes is not supported by this node")),
-    };
+        operations.Add(OperationKind.EndTransaction, call => EndOrder.Read(call.Body) is { } orders
+            ? EndAllAsync(call.Partition, orders)
+            : call.RejectAsync());
+        operations.Add(OperationKind.Enlist, call => Enlistment.Read(call.Operation) is { } enlistment
+            ? EnlistAsync(operations, call.Partition, enlistment, call.Cancellation)
+            : call.RejectAsync());
+    }
 
     /// <summary>Their markers share a write and a flush.</summary>
     private async ValueTask<OperationReply> EndAllAsync(PartitionLoop partition, EndOrder[] orders)
@@ -110,8 +112,9 @@ internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvi
     }
 
     /// <summary>What features append for the operation becomes a part of the transaction; the answer is theirs.</summary>
-    private async ValueTask<OperationReply> EnlistAsync(PartitionLoop partition, Enlistment enlistment, CancellationToken cancellationToken)
+    private async ValueTask<OperationReply> EnlistAsync(OperationTable operations, PartitionLoop partition, Enlistment enlistment, CancellationToken cancellationToken)
     {
+        OperationCall enlisted = new(partition, enlistment.Operation, cancellationToken) { Transaction = enlistment.Transaction };
         LeaderEpoch leadership = partition.LeadingEpoch;
         if (leadership == LeaderEpoch.None)
         {
@@ -129,9 +132,9 @@ internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvi
         {
             case OperationKind.SettleMessages or OperationKind.CommitPosition:
                 registration.Add(GroupQuestion.GroupOf(enlistment.Operation.Body.Span));
-                return await deliveries.HandleAsync(partition, enlistment.Operation, cancellationToken, enlistment.Transaction);
+                return await operations.HandleAsync(enlisted);
             case OperationKind.ScheduleMessages or OperationKind.ChangeScheduled:
-                return await schedules.HandleAsync(partition, enlistment.Operation, enlistment.Transaction);
+                return await operations.HandleAsync(enlisted);
             default:
                 return OperationReply.Refused(ErrorCode.InvalidArgument, $"operation {enlistment.Operation.Kind} cannot be part of a transaction");
         }
