@@ -105,7 +105,7 @@ public sealed class DamagedReplicaTests
         await Eventually.TrueAsync(() => Volatile.Read(ref looks) > 1, "it is looked after, in vain");
         Assert.True(node.Broker.Replicas.Single().IsDamaged);
         Assert.False(Partitions(node).Exists(cluster.Partition + ".damaged"), "nothing is given up");
-        using FetchResult behind = await node.Broker.Partitions.FetchAsync(new FetchRequest(cluster.Partition, new Offset(1), 1 << 20, TimeSpan.Zero), CancellationToken.None);
+        using FetchResult behind = await node.Broker.Api.Partitions.FetchAsync(new FetchRequest(cluster.Partition, new Offset(1), 1 << 20, TimeSpan.Zero), CancellationToken.None);
         Assert.Equal(["1=b", "2=c"], Batches.Read(behind.Slices));
     }
 
@@ -167,7 +167,7 @@ public sealed class DamagedReplicaTests
         Assert.NotEqual(ErrorCode.None, refused.Error.Code);
         await PublishAsync(cluster, "d");
         Assert.Equal(ErrorCode.CorruptLog, await ReadAsync(cluster, node));
-        using FetchResult behind = await node.Broker.Partitions.FetchAsync(new FetchRequest(cluster.Partition, new Offset(3), 1 << 20, TimeSpan.Zero), CancellationToken.None);
+        using FetchResult behind = await node.Broker.Api.Partitions.FetchAsync(new FetchRequest(cluster.Partition, new Offset(3), 1 << 20, TimeSpan.Zero), CancellationToken.None);
         Assert.Equal(["3=d"], Batches.Read(behind.Slices));
     }
 
@@ -208,7 +208,7 @@ public sealed class DamagedReplicaTests
 
     private static async Task<ErrorCode> ReadAsync(TestCluster cluster, ClusterNode node)
     {
-        using FetchResult result = await node.Broker.Partitions.FetchAsync(
+        using FetchResult result = await node.Broker.Api.Partitions.FetchAsync(
             new FetchRequest(cluster.Partition, Offset.Zero, 1 << 20, TimeSpan.Zero) { MayReadFromFollower = true }, CancellationToken.None);
         return result.Error.Code;
     }

@@ -154,11 +154,11 @@ public sealed class DeletedTopicTests
         await using TestCluster cluster = await TestCluster.StartAsync();
         await cluster.CreateAsync();
         await cluster.Leader.PublishAsync(Batches.Of("a", "b"));
-        Assert.True((await cluster["n2"].Broker.Topics.DeleteAsync("orders", default)).IsOk);
+        Assert.True((await cluster["n2"].Broker.Api.Topics.DeleteAsync("orders", default)).IsOk);
         await cluster["n1"].CrashAsync();
         await cluster.DecideAsync(new AlterBrokerCommand(new NodeId("n1"), cluster.BrokerOf(new NodeId("n1")).Epoch, BrokerChange.Fence));
 
-        Assert.True((await cluster["n3"].Broker.DeletedTopics.RestoreAsync(new RestoreTopic("orders"), default)).IsOk);
+        Assert.True((await cluster["n3"].Broker.Api.DeletedTopics.RestoreAsync(new RestoreTopic("orders"), default)).IsOk);
         await cluster.FenceAsync("n1"); // takes it out of the in-sync set
         await Eventually.TrueAsync(() => cluster.Leader.Offsets(cluster.Partition).IsOk, "it leads");
 

@@ -63,8 +63,8 @@ public sealed class DeposedLeaderTests
         ClusterNode next = cluster.Leader;
         await Eventually.TrueAsync(() => next.PublishAsync(Batches.Of("b")).Result.IsOk, "the next leader leads");
 
-        Task<Result<PartitionOffsets>> asked = old.Broker.Partitions.OffsetsAsync(cluster.Partition, CancellationToken.None).AsTask();
-        Assert.Equal(Offset.Zero, (await old.Broker.Partitions.LogStartAsync(cluster.Partition, CancellationToken.None)).Value);
+        Task<Result<PartitionOffsets>> asked = old.Broker.Api.Partitions.OffsetsAsync(cluster.Partition, CancellationToken.None).AsTask();
+        Assert.Equal(Offset.Zero, (await old.Broker.Api.Partitions.LogStartAsync(cluster.Partition, CancellationToken.None)).Value);
         if (learnsInTime)
         {
             await Eventually.TrueAsync(() => old.Metadata.Reads > reads, "it asks the quorum before it answers");
@@ -97,5 +97,5 @@ public sealed class DeposedLeaderTests
     private static BrokerOptions WithShortProof(BrokerOptions options) => options with { Replication = options.Replication with { ProofTimeout = TimeSpan.FromMilliseconds(50) } };
 
     private static async Task<FetchResult> FetchAsync(TestCluster cluster, ClusterNode node, long from) =>
-        await node.Broker.Partitions.FetchAsync(new FetchRequest(cluster.Partition, new Offset(from), 1 << 20, TimeSpan.Zero), CancellationToken.None);
+        await node.Broker.Api.Partitions.FetchAsync(new FetchRequest(cluster.Partition, new Offset(from), 1 << 20, TimeSpan.Zero), CancellationToken.None);
 }

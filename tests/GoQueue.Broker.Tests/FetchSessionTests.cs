@@ -37,7 +37,7 @@ public sealed class FetchSessionTests
             for (int i = 0; i < 60; i++)
             {
                 TopicPartition partition = new(cluster.Partition.Topic, new PartitionIndex(i % Partitions));
-                Assert.True((await cluster.Leader.Broker.Partitions.PublishAsync(new Requests.PublishRequest(partition, Batches.Of($"{round}-{i}"), Requests.Acks.Leader))).IsOk);
+                Assert.True((await cluster.Leader.Broker.Api.Partitions.PublishAsync(new Operations.PublishRequest(partition, Batches.Of($"{round}-{i}"), Operations.Acks.Leader))).IsOk);
             }
 
             cluster["n2"].Peers.LosesAnswer = null;

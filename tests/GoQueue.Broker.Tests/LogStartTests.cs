@@ -21,7 +21,7 @@ public sealed class LogStartTests
         await Eventually.TrueAsync(() => cluster["n1"].Offsets(cluster.Partition).Value.LogStart > Offset.Zero, "the start moved");
         Offset told = cluster["n1"].Offsets(cluster.Partition).Value.LogStart;
         await Eventually.TrueAsync(() => Names.All(name => Loop(cluster, name).FirstKept == told), "all remove what is before it");
-        using FetchResult atFollower = await cluster["n3"].Broker.Partitions.FetchAsync(new FetchRequest(cluster.Partition, told, 1 << 20, TimeSpan.Zero) { MayReadFromFollower = true }, CancellationToken.None);
+        using FetchResult atFollower = await cluster["n3"].Broker.Api.Partitions.FetchAsync(new FetchRequest(cluster.Partition, told, 1 << 20, TimeSpan.Zero) { MayReadFromFollower = true }, CancellationToken.None);
         Assert.Equal((ErrorCode.None, told), (atFollower.Error.Code, atFollower.LogStartOffset));
         await cluster.ElectAsync("n3");
         await Eventually.TrueAsync(() => cluster["n3"].Offsets(cluster.Partition).IsOk, "n3 leads");
@@ -61,7 +61,7 @@ public sealed class LogStartTests
         await cluster.ElectAsync("n2");
         await Eventually.TrueAsync(() => Loop(cluster, "n2").Status.LeadingEpoch == cluster.Image.LeaderEpoch, "n2 leads");
         Assert.Equal(ErrorCode.OffsetNotAvailable, cluster["n2"].Offsets(cluster.Partition).Error.Code);
-        using FetchResult read = await cluster["n2"].Broker.Partitions.FetchAsync(new FetchRequest(cluster.Partition, Offset.Zero, 1 << 20, TimeSpan.Zero), CancellationToken.None);
+        using FetchResult read = await cluster["n2"].Broker.Api.Partitions.FetchAsync(new FetchRequest(cluster.Partition, Offset.Zero, 1 << 20, TimeSpan.Zero), CancellationToken.None);
         Assert.Equal((ErrorCode.None, Offset.None), (read.Error.Code, read.LogStartOffset));
         cluster.Network.Mend(new NodeId("n3"));
         await Eventually.TrueAsync(() => cluster["n2"].Offsets(cluster.Partition) is { IsOk: true } range && range.Value.LogStart == promised, "all have promised it");
@@ -82,7 +82,7 @@ public sealed class LogStartTests
         Assert.Equal(new Offset(11), (await DeleteAsync(cluster["n3"], Offset.None)).Value);
         await Eventually.TrueAsync(() => Names.All(name => Loop(cluster, name).FirstKept == new Offset(11)), "everybody gives the room back");
 
-        async Task<Result<Offset>> DeleteAsync(ClusterNode at, Offset before) => await at.Broker.Partitions.DeleteMessagesAsync(cluster.Partition, before, CancellationToken.None);
+        async Task<Result<Offset>> DeleteAsync(ClusterNode at, Offset before) => await at.Broker.Api.Partitions.DeleteMessagesAsync(cluster.Partition, before, CancellationToken.None);
     }
 
     /// <summary>

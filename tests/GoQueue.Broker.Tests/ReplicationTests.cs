@@ -53,7 +53,7 @@ public sealed class ReplicationTests
         PublishReceipt receipt = await cluster["n2"].PublishAsync(Batches.Of("a"));
         Assert.Equal(ErrorCode.NotLeader, receipt.Error.Code);
         Assert.Contains("n1", receipt.Error.Detail, StringComparison.Ordinal);
-        using FetchResult read = await cluster["n2"].Broker.Partitions.FetchAsync(new FetchRequest(cluster.Partition, Offset.Zero, 1000, TimeSpan.Zero), CancellationToken.None);
+        using FetchResult read = await cluster["n2"].Broker.Api.Partitions.FetchAsync(new FetchRequest(cluster.Partition, Offset.Zero, 1000, TimeSpan.Zero), CancellationToken.None);
         Assert.Equal(ErrorCode.NotLeader, read.Error.Code);
     }
 
@@ -252,7 +252,7 @@ public sealed class ReplicationTests
         await Eventually.TrueAsync(() => Enumerable.Range(0, 50).All(index => cluster["n1"].Offsets(Part(index)).IsOk), "all are led");
         int before = cluster["n2"].Peers.CallCount;
         PublishReceipt[] receipts = await Task.WhenAll(Enumerable.Range(0, 500).Select(async index =>
-            await cluster["n1"].Broker.Partitions.PublishAsync(new PublishRequest(Part(index % 50), Batches.Of($"m{index}"), Acks.All))));
+            await cluster["n1"].Broker.Api.Partitions.PublishAsync(new PublishRequest(Part(index % 50), Batches.Of($"m{index}"), Acks.All))));
         Assert.All(receipts, receipt => Assert.True(receipt.IsOk && receipt.Replicas == 3, receipt.Error.ToString()));
         Assert.True(cluster["n2"].Peers.CallCount - before < 250, $"{cluster["n2"].Peers.CallCount - before} fetches for 500 batches");
 
@@ -342,7 +342,7 @@ public sealed class ReplicationTests
         using FetchResult newer = await ReadAsync("n3", 1, new LeaderEpoch(cluster.Image.LeaderEpoch.Value + 1), null);
         Assert.Equal(ErrorCode.UnknownLeaderEpoch, newer.Error.Code);
 
-        async Task<FetchResult> ReadAsync(string node, long from, LeaderEpoch? known, LeaderEpoch? last) => await cluster[node].Broker.Partitions.FetchAsync(
+        async Task<FetchResult> ReadAsync(string node, long from, LeaderEpoch? known, LeaderEpoch? last) => await cluster[node].Broker.Api.Partitions.FetchAsync(
             new FetchRequest(cluster.Partition, new Offset(from), 1 << 20, TimeSpan.Zero) { KnownEpoch = known, LastEpoch = last }, CancellationToken.None);
     }
 
@@ -368,7 +368,7 @@ public sealed class ReplicationTests
         using FetchResult refused = await waiting;
         Assert.Equal(ErrorCode.NotLeader, refused.Error.Code);
 
-        async Task<FetchResult> ReadAsync(long from, TimeSpan wait) => await cluster["n2"].Broker.Partitions.FetchAsync(
+        async Task<FetchResult> ReadAsync(long from, TimeSpan wait) => await cluster["n2"].Broker.Api.Partitions.FetchAsync(
             new FetchRequest(cluster.Partition, new Offset(from), 1 << 20, wait) { MayReadFromFollower = true }, CancellationToken.None);
     }
 

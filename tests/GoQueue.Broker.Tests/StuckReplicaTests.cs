@@ -107,7 +107,7 @@ public sealed class StuckReplicaTests
             await cluster.DecideAsync(new AlterBrokerCommand(back, cluster.BrokerOf(back).Epoch, BrokerChange.Unfence));
         }
 
-        Result<TopicImage> other = await next.Broker.Topics.CreateAsync(new CreateTopic("other", 1, new TopicSettingsPatch { ReplicationFactor = 1 }), CancellationToken.None);
+        Result<TopicImage> other = await next.Broker.Api.Topics.CreateAsync(new CreateTopic("other", 1, new TopicSettingsPatch { ReplicationFactor = 1 }), CancellationToken.None);
         Assert.True(other.IsOk, $"n2 has acted on everything that was decided: {other.Error}");
         Assert.Equal(ReplicaRole.None, replica.Role);
         next.Disk.Capacity = long.MaxValue;
@@ -253,7 +253,7 @@ public sealed class StuckReplicaTests
     private static async Task<ReassignmentProgress> ProgressAsync(TestCluster cluster, string node)
     {
         ClusterRequests requests = new(new NodeId(node), cluster.Metadata, cluster[node].Metadata);
-        return await cluster[node].Broker.CatchUps.AskLeadersAsync(requests.Reassignment(), CancellationToken.None);
+        return await cluster[node].Broker.Api.CatchUps.AskLeadersAsync(requests.Reassignment(), CancellationToken.None);
     }
 
     private static Task AssignAsync(TestCluster cluster, ReplicaAssignment assignment, NodeList inSync) => cluster.DecideAsync(new AlterPartitionsCommand(

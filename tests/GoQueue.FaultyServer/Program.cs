@@ -36,7 +36,7 @@ return await ServerProcess.RunAsync(
         return broker with
         {
             Partitions = source.Around(broker.Partitions),
-            Routes = broker.Routes is { } routes ? new FaultyRoutes(routes, source) : null,
+            Routes = new FaultyRoutes(broker.Routes, source),
             Groups = source.Around(broker.Groups),
             Delayed = source.Around(broker.Delayed),
             Transactions = source.Around(broker.Transactions),

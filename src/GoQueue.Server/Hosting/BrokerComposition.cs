@@ -95,31 +95,16 @@ internal static class BrokerComposition
             closing.Push(() => CloseAsync(node, member, state));
             OpenConnections connections = services.GetRequiredService<OpenConnections>();
             ClusterComposition.StartLoop(
-                stopping => UntilLateAsync("the quota exchange", node.Quotas.RunAsync(connections.CountHolders, stopping), state, log),
+                stopping => UntilLateAsync("the quota exchange", node.ExchangeQuotasAsync(connections.CountHolders, stopping), state, log),
                 closing);
             RedriveRecord record = services.GetRequiredService<RedriveRecord>();
             ClusterComposition.StartLoop(
                 stopping => UntilLateAsync("running redrives", node.RedriveAsync(record.Ended, stopping), state, log), closing);
             await ServingAsync(member, node, cluster.Metadata, time, cancellationToken);
-            return new RunningBroker(node.Topics, node.Partitions, node.Producers, () => CloseAsync(closing))
+            return new RunningBroker(node.Api, () => CloseAsync(closing))
             {
-                DeletedTopics = node.DeletedTopics,
-                Groups = node.Groups,
-                Redrives = node.Redrives,
-                Delayed = node.Delayed,
-                Schedules = node.Schedules,
-                Transactions = node.Transactions,
-                Schemas = node.Schemas,
-                Traces = node.Traces,
-                Quotas = node.Quotas,
-                Metadata = cluster.Metadata,
                 Quorum = cluster.Metadata,
                 Cluster = member.Requests,
-                Acts = node.Acts,
-                CatchUps = node.CatchUps,
-                Routes = node.Routes,
-                NextDue = node.NextDue,
-                Held = node.Held,
                 PublishRefused = metrics.PublishRefused,
                 PeerEndpoint = cluster.Transport.Endpoint,
                 HandOverAsync = () => HandOverAsync(options.NodeId, cluster.Metadata, member),

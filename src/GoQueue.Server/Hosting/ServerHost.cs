@@ -52,8 +52,8 @@ internal sealed class ServerHost : IAsyncDisposable
 
     public IServiceProvider Services => app.Services;
 
-    /// <summary>See <see cref="GoQueue.Broker.BrokerNode.NextDue"/>; for hosts that move the clock ahead.</summary>
-    public UnixMillis? NextDue(UnixMillis time) => broker?.NextDue?.Invoke(time);
+    /// <summary>See <see cref="GoQueue.Broker.BrokerApi.NextDue"/>; for hosts that move the clock ahead.</summary>
+    public UnixMillis? NextDue(UnixMillis time) => broker?.NextDue(time);
 
     /// <param name="logging">Where log lines go; it outlives the host.</param>
     /// <param name="clocks">Null: the system's.</param>

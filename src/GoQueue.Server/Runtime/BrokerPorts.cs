@@ -23,7 +23,6 @@ namespace GoQueue.Server.Runtime;
 internal sealed class BrokerPorts(ServerOptions options) : ITopicRequests, IPartitionRoutes, IProducerRequests, IMetadataView
 {
     private volatile RunningBroker? broker;
-    private volatile IPartitionRoutes? routes;
 
     public bool IsOpen => broker is not null;
 
@@ -61,20 +60,11 @@ internal sealed class BrokerPorts(ServerOptions options) : ITopicRequests, IPart
         }
     }
 
-    private IPartitionRoutes Routes
-    {
-        get
-        {
-            IPartitionRoutes? open = routes;
-            Invariant.Check(open is not null, "no request reaches the broker before it has recovered");
-            return open;
-        }
-    }
+    private IPartitionRoutes Routes => Broker.Routes;
 
     public void Open(RunningBroker running)
     {
         Invariant.Check(broker is null, "the broker is opened once");
-        routes = running.Routes ?? new HereOnly(running.Partitions);
         broker = running;
     }
 

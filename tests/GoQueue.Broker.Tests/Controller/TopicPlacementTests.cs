@@ -13,7 +13,7 @@ public sealed class TopicPlacementTests
     public async Task A_topic_gets_three_replicas_where_there_are_three_brokers_and_two_of_them_must_be_in_sync()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();
-        ITopicRequests topics = cluster["n2"].Broker.Topics;
+        ITopicRequests topics = cluster["n2"].Broker.Api.Topics;
 
         TopicImage usual = (await topics.CreateAsync(new CreateTopic("usual", 6, TopicSettingsPatch.Nothing), CancellationToken.None)).Value;
         Assert.Equal((3, 2), (usual.Settings.ReplicationFactor, usual.Settings.MinInSyncReplicas));

@@ -27,11 +27,11 @@ public sealed class DelayedFailoverTests
         await cluster.Leader.CrashAsync();
         await cluster.FenceAsync(old);
         Assert.Equal(2, (await ReadAsync(cluster.Leader)).Count);
-        Assert.Equal(ErrorCode.None, (await cluster.Leader.Broker.Delayed.MoveAsync(cluster.Partition, far, new UnixMillis(0), default)).Code);
+        Assert.Equal(ErrorCode.None, (await cluster.Leader.Broker.Api.Delayed.MoveAsync(cluster.Partition, far, new UnixMillis(0), default)).Code);
         await Eventually.TrueAsync(async () => (await ReadAsync(cluster.Leader)).Count == 3, "what was moved is visible");
 
         Assert.Equal(["a", "b", "c"], await ReadAsync(cluster.Leader));
-        Assert.Equal(ErrorCode.None, (await cluster.Leader.Broker.Delayed.CancelAsync(cluster.Partition, far + 1, default)).Code);
+        Assert.Equal(ErrorCode.None, (await cluster.Leader.Broker.Api.Delayed.CancelAsync(cluster.Partition, far + 1, default)).Code);
     }
 
     /// <summary>Goal: a repeated cancellation is not answered from a first one that may be lost. Method: the second leader has its record, the third never gets it.</summary>
@@ -44,13 +44,13 @@ public sealed class DelayedFailoverTests
         PartitionLoop second = Assert.Single(cluster["n2"].Broker.Replicas);
         Offset before = second.EndOffset;
         cluster.Network.Cut(new NodeId("n3"));
-        Task<OperationReply> first = cluster["n1"].Broker.Partitions.OperateAsync(cluster.Partition, cancel, default).AsTask();
+        Task<OperationReply> first = cluster["n1"].Broker.Api.Partitions.OperateAsync(cluster.Partition, cancel, default).AsTask();
         await Eventually.TrueAsync(() => second.EndOffset > before, "the next leader has the record");
         await cluster["n1"].CrashAsync();
         await cluster.FenceAsync("n1");
         await Eventually.TrueAsync(() => second.LeadingEpoch != LeaderEpoch.None, "it leads");
 
-        Task<OperationReply> repeated = cluster["n2"].Broker.Partitions.OperateAsync(cluster.Partition, cancel, default).AsTask();
+        Task<OperationReply> repeated = cluster["n2"].Broker.Api.Partitions.OperateAsync(cluster.Partition, cancel, default).AsTask();
         await cluster.ElectAsync("n3");
         await Eventually.TrueAsync(() => Assert.Single(cluster["n3"].Broker.Replicas).LeadingEpoch != LeaderEpoch.None, "one without the record leads");
         cluster.Network.Mend(new NodeId("n3"));
@@ -58,7 +58,7 @@ public sealed class DelayedFailoverTests
 
         Assert.Equal(ErrorCode.NotLeader, (await repeated).Error.Code);
         Assert.NotEqual(ErrorCode.None, (await first).Error.Code);
-        Assert.Equal(1, (await cluster["n3"].Broker.Delayed.ListAsync(Topic(cluster), 10, default)).Value.Count);
+        Assert.Equal(1, (await cluster["n3"].Broker.Api.Delayed.ListAsync(Topic(cluster), 10, default)).Value.Count);
     }
 
     /// <summary>Goal: the files of what waits go to a replica that begins anew, and it delivers from them as a leader. Method: more than fits into the memory, and segments that are retired at once.</summary>
@@ -90,7 +90,7 @@ public sealed class DelayedFailoverTests
         await cluster.ElectAsync(follower);
         await Eventually.TrueAsync(() => cluster[follower].Offsets(cluster.Partition).IsOk, "it leads");
         Result<WaitingMessages> waiting = default;
-        await Eventually.TrueAsync(async () => (waiting = await cluster[follower].Broker.Delayed.ListAsync(Topic(cluster), 1000, default)).IsOk, "it knows what waits");
+        await Eventually.TrueAsync(async () => (waiting = await cluster[follower].Broker.Api.Delayed.ListAsync(Topic(cluster), 1000, default)).IsOk, "it knows what waits");
 
         Assert.Equal(Enumerable.Range(0, 100).Select(static i => $"{i:D2}"), waiting.Value.Messages.Select(static message => ValueOf(message.Batch.Span)[..2]));
     }
@@ -104,7 +104,7 @@ public sealed class DelayedFailoverTests
             using SharedBuffer batch = Batches.Of(value);
             return new DelayedMessage(new UnixMillis(UnixMillis.From(TimeProvider.System).Value + delayMillis), batch.Span.ToArray());
         })];
-        return await cluster.Leader.Broker.Delayed.ScheduleAsync(cluster.Partition, messages);
+        return await cluster.Leader.Broker.Api.Delayed.ScheduleAsync(cluster.Partition, messages);
     }
 
     private static async Task<List<string>> ReadAsync(ClusterNode node)
@@ -113,7 +113,7 @@ public sealed class DelayedFailoverTests
         Offset next = Offset.Zero;
         while (true)
         {
-            using FetchResult result = await node.Broker.Routes.FetchAsync(new FetchRequest(node.Partition, next, 1 << 20, TimeSpan.Zero), CancellationToken.None);
+            using FetchResult result = await node.Broker.Api.Routes.FetchAsync(new FetchRequest(node.Partition, next, 1 << 20, TimeSpan.Zero), CancellationToken.None);
             Assert.True(result.IsOk, result.Error.ToString());
             if (result.Slices.Count == 0)
             {

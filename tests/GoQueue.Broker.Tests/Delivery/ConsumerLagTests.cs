@@ -80,19 +80,19 @@ public sealed class ConsumerLagTests
         {
             await Eventually.TrueAsync(() => cluster[node].Offsets(partition).IsOk, "the partition has a leader");
             PublishRequest publish = new(partition, Batches.Of("a", "b"), Acks.All);
-            Assert.True((await cluster[node].Broker.Partitions.PublishAsync(publish)).IsOk);
+            Assert.True((await cluster[node].Broker.Api.Partitions.PublishAsync(publish)).IsOk);
         }
 
         PollRequest poll = new("workers", ["jobs"], 1, 1 << 20, TimeSpan.FromSeconds(30), null) { Partitions = partitions[1..] };
-        (await cluster["n1"].Broker.Groups.PollAsync(poll, CancellationToken.None)).Value.Dispose();
+        (await cluster["n1"].Broker.Api.Groups.PollAsync(poll, CancellationToken.None)).Value.Dispose();
 
         GroupId group = cluster.Metadata.Image.FindGroup("workers").Value.Id;
         List<long> unread = [];
         foreach ((string node, TopicPartition partition) in nodes.Zip(partitions))
         {
-            Assert.Equal(6, await LagAsync(cluster[node].Broker.Groups));
+            Assert.Equal(6, await LagAsync(cluster[node].Broker.Api.Groups));
             List<(GroupId, TopicPartition)> read = node == "n1" ? [] : [(group, partition)];
-            UnreadLag lag = new(cluster[node].Broker.Routes);
+            UnreadLag lag = new(cluster[node].Broker.Api.Routes);
             unread.Add((await lag.CountAsync(cluster.Metadata.Image, read, CancellationToken.None)).Sum(static one => one.Messages));
         }
 
@@ -106,11 +106,11 @@ public sealed class ConsumerLagTests
             configure: options => options with { Forwarding = options.Forwarding with { LeaderWait = TimeSpan.Zero } });
         await cluster.CreateAsync(replicas: "n1");
         await cluster["n1"].PublishAsync(Batches.Of("a"));
-        Assert.Single(await new Worker(cluster["n1"].Broker.Groups, "workers", "orders").PollAsync());
+        Assert.Single(await new Worker(cluster["n1"].Broker.Api.Groups, "workers", "orders").PollAsync());
         await cluster["n1"].CrashAsync();
         cluster.Network.Cut(new NodeId("n1"));
 
-        GroupDescription group = (await cluster["n2"].Broker.Groups.DescribeAsync("workers", CancellationToken.None)).Value;
+        GroupDescription group = (await cluster["n2"].Broker.Api.Groups.DescribeAsync("workers", CancellationToken.None)).Value;
 
         Assert.NotEqual(ErrorCode.None, Assert.Single(group.Partitions).Error.Code);
     }

@@ -47,7 +47,7 @@ public sealed class ConsumerLimitTests
     public async Task Q4_the_limit_of_a_consumer_holds_over_several_leaders_whichever_node_is_asked()
     {
         await using TestCluster cluster = await StartAsync();
-        Worker[] greedy = [.. Nodes.Select(node => new Worker(cluster[node].Broker.Groups, "billing", "orders", "greedy"))];
+        Worker[] greedy = [.. Nodes.Select(node => new Worker(cluster[node].Broker.Api.Groups, "billing", "orders", "greedy"))];
         List<Delivered> held = [];
         for (int i = 0; i < 6; i++)
         {
@@ -55,7 +55,7 @@ public sealed class ConsumerLimitTests
         }
 
         Assert.Equal(1000, held.Count);
-        Assert.Equal(1000, (await new Worker(cluster["n2"].Broker.Groups, "billing", "orders", "other").PollAsync(max: 10_000)).Count);
+        Assert.Equal(1000, (await new Worker(cluster["n2"].Broker.Api.Groups, "billing", "orders", "other").PollAsync(max: 10_000)).Count);
 
         // Settled at one node, there is room at the others.
         Assert.All(await greedy[0].AckAsync(held.Take(100)), static code => Assert.Equal(ErrorCode.None, code));
@@ -66,24 +66,24 @@ public sealed class ConsumerLimitTests
     public async Task Polls_of_one_consumer_at_the_same_time_share_its_limit()
     {
         await using TestCluster cluster = await StartAsync();
-        IReadOnlyList<Delivered>[] got = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => Task.Run(() => new Worker(cluster["n1"].Broker.Groups, "billing", "orders").PollAsync(max: 10_000))));
+        IReadOnlyList<Delivered>[] got = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => Task.Run(() => new Worker(cluster["n1"].Broker.Api.Groups, "billing", "orders").PollAsync(max: 10_000))));
 
         int held = got.Sum(static messages => messages.Count);
         Assert.InRange(held, 1, 1000);
-        Assert.Equal(1000 - held, (await new Worker(cluster["n2"].Broker.Groups, "billing", "orders").PollAsync(max: 10_000)).Count);
+        Assert.Equal(1000 - held, (await new Worker(cluster["n2"].Broker.Api.Groups, "billing", "orders").PollAsync(max: 10_000)).Count);
     }
 
     [Fact]
     public async Task A_consumer_with_all_it_may_have_is_woken_when_something_is_settled_at_another_leader()
     {
         await using TestCluster cluster = await StartAsync();
-        Worker worker = new(cluster["n1"].Broker.Groups, "billing", "orders");
+        Worker worker = new(cluster["n1"].Broker.Api.Groups, "billing", "orders");
         List<Delivered> held = [.. await worker.PollAsync(max: 10_000), .. await worker.PollAsync(max: 10_000)];
         Assert.Equal(1000, held.Count);
 
         Task<IReadOnlyList<Delivered>> waiting = worker.PollAsync(wait: TimeSpan.FromMinutes(10));
         Assert.False(waiting.IsCompleted);
-        await new Worker(cluster["n3"].Broker.Groups, "billing", "orders").AckAsync(held[^1]);
+        await new Worker(cluster["n3"].Broker.Api.Groups, "billing", "orders").AckAsync(held[^1]);
         Assert.Single(await waiting.WaitAsync(TimeSpan.FromSeconds(30)));
     }
 
@@ -129,7 +129,7 @@ public sealed class ConsumerLimitTests
 
             ClusterNode leader = cluster[Nodes[i]];
             await Eventually.TrueAsync(() => leader.Offsets(partition).IsOk, $"{Nodes[i]} leads {partition}");
-            PublishReceipt stored = await leader.Broker.Partitions.PublishAsync(new PublishRequest(partition, Some(700), Acks.All));
+            PublishReceipt stored = await leader.Broker.Api.Partitions.PublishAsync(new PublishRequest(partition, Some(700), Acks.All));
             Assert.True(stored.IsOk, stored.Error.ToString());
         }
 

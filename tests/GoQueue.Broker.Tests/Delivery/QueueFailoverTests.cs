@@ -14,7 +14,7 @@ public sealed class QueueFailoverTests
         await using TestCluster cluster = await TestCluster.StartAsync();
         await cluster.CreateAsync();
         await cluster["n1"].PublishAsync(Batches.Of("a", "b", "c", "d"));
-        Worker anywhere = new(cluster["n2"].Broker.Groups, "billing", "orders");
+        Worker anywhere = new(cluster["n2"].Broker.Api.Groups, "billing", "orders");
         IReadOnlyList<Delivered> got = await anywhere.PollAsync();
         Assert.Equal(["a", "b", "c", "d"], got.Select(message => message.Value));
         Assert.Equal([ErrorCode.None, ErrorCode.None], await anywhere.AckAsync(got[0], got[2]));
@@ -39,13 +39,13 @@ public sealed class QueueFailoverTests
         });
         await cluster.CreateAsync();
         await cluster["n1"].PublishAsync(Batches.Of("a", "b"));
-        IGroupRequests old = cluster["n1"].Broker.Groups;
+        IGroupRequests old = cluster["n1"].Broker.Api.Groups;
         await new Worker(old, "billing", "orders").PollAsync(max: 1, visibility: TimeSpan.FromMilliseconds(1));
         cluster["n1"].Metadata.Cut();
         cluster.Network.Cut(new NodeId("n1"));
         await cluster.FenceAsync("n1");
         await Eventually.TrueAsync(() => cluster["n2"].Offsets(cluster.Partition).IsOk, "n2 leads");
-        Worker worker = new(cluster["n2"].Broker.Groups, "billing", "orders");
+        Worker worker = new(cluster["n2"].Broker.Api.Groups, "billing", "orders");
         Assert.Equal([ErrorCode.None, ErrorCode.None], await worker.AckAsync(await worker.PollAsync(wait: TimeSpan.FromSeconds(30))));
 
         Result<PollResult> late = await old.PollAsync(new PollRequest("billing", ["orders"], 10, 1 << 20, TimeSpan.Zero, null), CancellationToken.None);

@@ -83,7 +83,7 @@ public sealed class SplitTests
         await Eventually.TrueAsync(async () => (await PublishAsync()).IsOk, "the added partition takes messages");
         Assert.Equal(new Offset(1), cluster.Metadata.Image.Topics.Single().Partitions[1].Origin!.Value.End);
 
-        async Task<PublishReceipt> PublishAsync() => await cluster["n1"].Broker.Partitions.PublishAsync(new PublishRequest(added, Batches.Of("newer"), Acks.Leader));
+        async Task<PublishReceipt> PublishAsync() => await cluster["n1"].Broker.Api.Partitions.PublishAsync(new PublishRequest(added, Batches.Of("newer"), Acks.Leader));
     }
 
     [Fact]

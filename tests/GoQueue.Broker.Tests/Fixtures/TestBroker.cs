@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using GoQueue.Broker.Composition;
 using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Forwarding;
@@ -76,39 +77,41 @@ internal sealed class TestBroker : IAsyncDisposable
 
     public IMetadataLog Metadata => metadata;
 
+    public LeaderServices Leader => node.Services.Leader;
+
     public BrokerMetrics Metrics => metrics;
 
     /// <summary>Whether a meter belongs to this broker and not to another test.</summary>
     public bool Owns(Meter meter) => meter.Scope == meters;
 
-    public ITopicRequests Topics => node.Topics;
+    public ITopicRequests Topics => node.Api.Topics;
 
-    public IDeletedTopicRequests DeletedTopics => node.DeletedTopics;
+    public IDeletedTopicRequests DeletedTopics => node.Api.DeletedTopics;
 
-    public IPartitionRequests Partitions => node.Partitions;
+    public IPartitionRequests Partitions => node.Api.Partitions;
 
-    public IProducerRequests Producers => node.Producers;
+    public IProducerRequests Producers => node.Api.Producers;
 
-    public IGroupRequests Groups => node.Groups;
+    public IGroupRequests Groups => node.Api.Groups;
 
     /// <summary>The same over partitions that answer otherwise.</summary>
-    public IGroupRequests GroupsOver(Func<IPartitionRoutes, IPartitionRoutes> change) => new GroupRequests(node.Membership, change(node.Routes), metadata, Time, null, static (_, _) => 0);
+    public IGroupRequests GroupsOver(Func<IPartitionRoutes, IPartitionRoutes> change) => new GroupRequests(node.Services.Membership, change(node.Api.Routes), metadata, Time, null, static (_, _) => 0);
 
-    public IRedriveRequests Redrives => node.Redrives;
+    public IRedriveRequests Redrives => node.Api.Redrives;
 
     /// <summary>Works on redrives until it is cancelled.</summary>
     public Task RedriveAsync(CancellationToken stopping) => node.RedriveAsync(static _ => { }, stopping);
 
-    public IDelayedRequests Delayed => node.Delayed;
+    public IDelayedRequests Delayed => node.Api.Delayed;
 
-    public IScheduleRequests Schedules => node.Schedules;
+    public IScheduleRequests Schedules => node.Api.Schedules;
 
-    public ISchemaRequests Schemas => node.Schemas;
+    public ISchemaRequests Schemas => node.Api.Schemas;
 
-    public ITraceRequests Traces => node.Traces;
+    public ITraceRequests Traces => node.Api.Traces;
 
     /// <summary>For a delivery beside the broker's own, of a group without dead letters.</summary>
-    public DeliveryServices NewDeliveryServices() => new(metadata, BrokerSide(), null!, new SplitParents(metadata, () => node.Routes), new ReplicaOptions());
+    public DeliveryServices NewDeliveryServices() => new(metadata, BrokerSide(), null!, new SplitParents(metadata, () => node.Api.Routes), new ReplicaOptions());
 
     public PartitionLoop LoopOf(TopicPartition partition) => node.Replicas.Single(replica => replica.Partition == partition);
 
@@ -119,7 +122,7 @@ internal sealed class TestBroker : IAsyncDisposable
         return await loop.Publish(batch, Acks.All, loop.LeadingEpoch);
     }
 
-    public ITransactionRequests Transactions => node.Transactions;
+    public ITransactionRequests Transactions => node.Api.Transactions;
 
     public static TestBroker Open(VirtualDisk? disk = null, Func<BrokerOptions, BrokerOptions>? configure = null, MemoryBudget? memory = null) =>
         new(disk ?? new VirtualDisk(), configure, memory ?? MemoryBudget.Unlimited);

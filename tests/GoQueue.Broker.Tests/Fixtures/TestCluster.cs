@@ -191,7 +191,7 @@ internal sealed class ClusterNode(TestCluster cluster, NodeId id, MemoryPeers pe
     /// <summary>What this node sees of the metadata.</summary>
     public CutMetadata Metadata { get; } = new(cluster.Metadata);
 
-    public Result<PartitionOffsets> Offsets(TopicPartition partition) => Broker.Partitions.OffsetsAsync(partition, CancellationToken.None).AsTask().Result;
+    public Result<PartitionOffsets> Offsets(TopicPartition partition) => Broker.Api.Partitions.OffsetsAsync(partition, CancellationToken.None).AsTask().Result;
 
     /// <summary>A process on an empty disk that has the metadata and is not registered yet.</summary>
     public Task StartOnEmptyDiskAsync()
@@ -267,7 +267,7 @@ internal sealed class ClusterNode(TestCluster cluster, NodeId id, MemoryPeers pe
         Free();
     }
 
-    public async Task<PublishReceipt> PublishAsync(SharedBuffer batch, Acks acks = Acks.All) => await Broker.Partitions.PublishAsync(new PublishRequest(cluster.Partition, batch, acks));
+    public async Task<PublishReceipt> PublishAsync(SharedBuffer batch, Acks acks = Acks.All) => await Broker.Api.Partitions.PublishAsync(new PublishRequest(cluster.Partition, batch, acks));
 
     /// <summary>Everything there is to read here. A follower serves once it knows that it is in sync and its log is not being cut; that is waited for.</summary>
     public async Task<List<string>> ReadAllAsync(bool fromFollower = false)
@@ -295,7 +295,7 @@ internal sealed class ClusterNode(TestCluster cluster, NodeId id, MemoryPeers pe
             async () =>
             {
                 FetchRequest request = new(cluster.Partition, from, 1 << 20, TimeSpan.Zero) { MayReadFromFollower = fromFollower };
-                result = await Broker.Partitions.FetchAsync(request, CancellationToken.None);
+                result = await Broker.Api.Partitions.FetchAsync(request, CancellationToken.None);
                 return !fromFollower || result.Error.Code is not (ErrorCode.NotLeader or ErrorCode.OffsetNotAvailable);
             },
             $"{Id} serves readers");

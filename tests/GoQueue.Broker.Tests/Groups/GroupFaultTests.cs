@@ -12,7 +12,7 @@ public sealed class GroupFaultTests
     {
         using GroupNodes nodes = new(3);
         nodes.Create("orders", 10_000);
-        Task<Result<Requests.Groups.Membership>>[] joins = nodes.Context.Run(() => Enumerable.Range(0, 10_000)
+        Task<Result<Broker.Groups.Membership>>[] joins = nodes.Context.Run(() => Enumerable.Range(0, 10_000)
             .Select(i => nodes[1 + (i % 3)].JoinAsync(GroupNodes.Request("billing", "orders"), CancellationToken.None).AsTask()).ToArray());
 
         nodes.Until(() => joins.All(join => join.IsCompleted), 5000, "everybody is answered");

@@ -35,7 +35,7 @@ public sealed class GroupRebalanceTimeTests(ITestOutputHelper output)
 
         RealConsumer leaver = consumers[50];
         began = Stopwatch.GetTimestamp();
-        await cluster[leaver.Node].Broker.Groups.LeaveAsync("billing", leaver.Member!, CancellationToken.None);
+        await cluster[leaver.Node].Broker.Api.Groups.LeaveAsync("billing", leaver.Member!, CancellationToken.None);
         consumers.Remove(leaver);
         await Eventually.TrueAsync(() => consumers.Sum(consumer => consumer.Owned.Count) == 300, "its partitions have other readers");
         TimeSpan left = Stopwatch.GetElapsedTime(began);
@@ -62,14 +62,14 @@ public sealed class GroupRebalanceTimeTests(ITestOutputHelper output)
         public async Task RunAsync(CancellationToken stopping)
         {
             await Task.Yield();
-            Result<Membership> joined = await cluster[Node].Broker.Groups.JoinAsync(new JoinRequest("billing", ["orders"], GroupType.Exclusive, null, null, "10.0.0.1"), CancellationToken.None);
+            Result<Membership> joined = await cluster[Node].Broker.Api.Groups.JoinAsync(new JoinRequest("billing", ["orders"], GroupType.Exclusive, null, null, "10.0.0.1"), CancellationToken.None);
             Assert.True(joined.IsOk, joined.Error.ToString());
             (Member, int epoch) = (joined.Value.Member, joined.Value.Epoch);
             owned = joined.Value.Assignment;
             while (!stopping.IsCancellationRequested)
             {
                 HeartbeatRequest beat = new("billing", Member, epoch, owned) { MaxWait = TimeSpan.FromSeconds(1) };
-                Result<HeartbeatResult> answer = await cluster[Node].Broker.Groups.HeartbeatAsync(beat, CancellationToken.None);
+                Result<HeartbeatResult> answer = await cluster[Node].Broker.Api.Groups.HeartbeatAsync(beat, CancellationToken.None);
                 if (!answer.IsOk)
                 {
                     owned = [];

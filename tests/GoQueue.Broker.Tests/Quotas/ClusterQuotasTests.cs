@@ -20,7 +20,7 @@ public sealed class ClusterQuotasTests
         await LimitAsync(cluster, Importer, QuotaResource.ReadRate, 1);
         Assert.Equal(1, await TakeAsync(cluster, "n1", "n2", "n3", "n1", "n2", "n3"));
 
-        NodeId home = cluster["n1"].Broker.Quotas.HomeOf(cluster.Metadata.Image, Importer);
+        NodeId home = cluster["n1"].Broker.Services.Quotas.HomeOf(cluster.Metadata.Image, Importer);
         string[] rest = [.. ((string[])["n1", "n2", "n3"]).Where(node => node != home.Value)];
         await cluster.DecideAsync(new AlterBrokerCommand(home, cluster.BrokerOf(home).Epoch, BrokerChange.Fence));
 
@@ -34,23 +34,23 @@ public sealed class ClusterQuotasTests
         await LimitAsync(cluster, Importer, QuotaResource.Connections, 4);
         Dictionary<string, int> open = new(StringComparer.Ordinal) { ["n1"] = 0, ["n2"] = 0, ["n3"] = 0 };
         using CancellationTokenSource stopping = new();
-        Task[] rounds = [.. open.Keys.Select(node => cluster[node].Broker.Quotas.RunAsync(() => new Dictionary<QuotaSubject, int> { [Importer] = open[node] }, stopping.Token))];
+        Task[] rounds = [.. open.Keys.Select(node => cluster[node].Broker.Services.Quotas.RunAsync(() => new Dictionary<QuotaSubject, int> { [Importer] = open[node] }, stopping.Token))];
 
         List<string> refused = [];
         foreach (string node in (string[])["n1", "n2", "n3", "n1", "n2", "n3"])
         {
             open[node]++;
-            if (await cluster[node].Broker.Quotas.ConnectAsync([Importer], CancellationToken.None) is { } error)
+            if (await cluster[node].Broker.Services.Quotas.ConnectAsync([Importer], CancellationToken.None) is { } error)
             {
                 refused.Add(error.Detail);
                 open[node]--;
-                await cluster[node].Broker.Quotas.ConnectAsync([Importer], CancellationToken.None);
+                await cluster[node].Broker.Services.Quotas.ConnectAsync([Importer], CancellationToken.None);
             }
         }
 
         Assert.Equal(2, refused.Count);
         Assert.All(refused, static why => Assert.StartsWith("client importer has a quota of 4 connections and uses 4, so this request exceeds the quota; close or share connections", why, StringComparison.Ordinal));
-        await Eventually.TrueAsync(() => open.Keys.All(node => cluster[node].Broker.Quotas.UsedBy(Importer, QuotaResource.Connections) == 4), "every node knows how many there are");
+        await Eventually.TrueAsync(() => open.Keys.All(node => cluster[node].Broker.Services.Quotas.UsedBy(Importer, QuotaResource.Connections) == 4), "every node knows how many there are");
         await stopping.CancelAsync();
         await Task.WhenAll(rounds);
     }
@@ -66,7 +66,7 @@ public sealed class ClusterQuotasTests
         await cluster.CreateAsync();
         Assert.Equal(ErrorCode.None, (await PublishAsync(cluster)).Code);
         using CancellationTokenSource stopping = new();
-        Task[] rounds = [.. ((string[])["n1", "n2", "n3"]).Select(node => cluster[node].Broker.Quotas.RunAsync(static () => new Dictionary<QuotaSubject, int>(), stopping.Token))];
+        Task[] rounds = [.. ((string[])["n1", "n2", "n3"]).Select(node => cluster[node].Broker.Services.Quotas.RunAsync(static () => new Dictionary<QuotaSubject, int>(), stopping.Token))];
 
         await LimitAsync(cluster, holder, QuotaResource.StoredBytes, 1);
         Error refused = default;
@@ -89,12 +89,12 @@ public sealed class ClusterQuotasTests
         int taken = 0;
         foreach (string node in nodes)
         {
-            taken += (await cluster[node].Broker.Quotas.TakeAsync([Default, Importer], QuotaResource.ReadRate, 1000, CancellationToken.None)).IsOk ? 1 : 0;
+            taken += (await cluster[node].Broker.Services.Quotas.TakeAsync([Default, Importer], QuotaResource.ReadRate, 1000, CancellationToken.None)).IsOk ? 1 : 0;
         }
 
         return taken;
     }
 
     private static async Task<Error> PublishAsync(TestCluster cluster) =>
-        (await cluster.Leader.Broker.Partitions.PublishAsync(new Requests.PublishRequest(cluster.Partition, Batches.Of("a"), Requests.Acks.Leader))).Error;
+        (await cluster.Leader.Broker.Api.Partitions.PublishAsync(new Operations.PublishRequest(cluster.Partition, Batches.Of("a"), Operations.Acks.Leader))).Error;
 }

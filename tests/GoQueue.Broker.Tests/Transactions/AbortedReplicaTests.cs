@@ -19,7 +19,7 @@ public sealed class AbortedReplicaTests
     {
         await using TestCluster cluster = await TestCluster.StartAsync();
         await cluster.CreateAsync();
-        ITransactionRequests transactions = cluster["n2"].Broker.Transactions;
+        ITransactionRequests transactions = cluster["n2"].Broker.Api.Transactions;
         TransactionReference before = await WriteAsync(cluster, transactions, "before");
         Assert.True((await transactions.EndAsync(before, isCommit: false, default)).IsOk);
         TransactionReference after = await WriteAsync(cluster, transactions, "after");
@@ -54,7 +54,7 @@ public sealed class AbortedReplicaTests
             Assert.True((await cluster.Leader.PublishAsync(Batches.Of(new string('x', 700_000)))).IsOk);
         }
 
-        ITransactionRequests transactions = cluster.Leader.Broker.Transactions;
+        ITransactionRequests transactions = cluster.Leader.Broker.Api.Transactions;
         TransactionReference aborted = await WriteAsync(cluster, transactions, "aborted");
         Assert.True((await transactions.EndAsync(aborted, isCommit: false, default)).IsOk);
         Assert.True((await cluster.Leader.PublishAsync(Batches.Of(new string('y', 700_000)))).IsOk); // a segment begins, and a snapshot is made
@@ -85,7 +85,7 @@ public sealed class AbortedReplicaTests
         PartitionOffsets offsets = node.Offsets(node.Partition).Value;
         for (Offset next = offsets.LogStart; next < offsets.HighWatermark;)
         {
-            using FetchResult result = await node.Broker.Partitions.FetchAsync(new FetchRequest(node.Partition, next, 1 << 20, TimeSpan.Zero) { MayReadUncommitted = mayReadUncommitted }, CancellationToken.None);
+            using FetchResult result = await node.Broker.Api.Partitions.FetchAsync(new FetchRequest(node.Partition, next, 1 << 20, TimeSpan.Zero) { MayReadUncommitted = mayReadUncommitted }, CancellationToken.None);
             Assert.True(result.IsOk && result.NextOffset > next, $"{result.Error} at {next}");
             read.AddRange(Batches.Read(result.Slices).Select(static record => record.Split('=', 2)[1]));
             next = result.NextOffset;

@@ -20,7 +20,7 @@ public sealed class LostAnswerTests
     {
         await using TestCluster cluster = await TestCluster.StartAsync(2, configure: static options => options with { Forwarding = new() { Timeout = TimeSpan.FromMinutes(10) } });
         await cluster.CreateAsync(TopicSettings.Default, partitions: 1, "n1", "n2");
-        ITransactionRequests transactions = cluster["n2"].Broker.Transactions;
+        ITransactionRequests transactions = cluster["n2"].Broker.Api.Transactions;
         List<TransactionReference> open = [];
         foreach (string id in Enumerable.Range(0, 8).Select(static i => $"client-{i}"))
         {

@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.Sockets;
 using System.Reflection;
 using System.Text;
-using Google.Protobuf;
 using GoQueue.Client;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Records;
@@ -11,6 +10,7 @@ using GoQueue.Kafka.Shares;
 using GoQueue.Server.Runtime;
 using GoQueue.Server.Tests.Fixtures;
 using GoQueue.Server.Tests.Kafka;
+using Google.Protobuf;
 using Microsoft.Extensions.DependencyInjection;
 using V1 = GoQueue.Contracts.V1;
 
@@ -118,7 +118,7 @@ public sealed class WaitingRequestTests
     private async Task<SecureNode> StartAsync()
     {
         SecureNode node = await SecureNode.StartAsync(
-            broker => broker with { Routes = null, Partitions = Observed(broker.Partitions), Groups = Observed(broker.Groups) },
+            broker => TestNode.WithoutForwarding(broker with { Partitions = Observed(broker.Partitions), Groups = Observed(broker.Groups) }),
                 "kafka-port=0");
         await node.SendAsync(node.AdminKey, "POST", "/v1/topics", """{"name":"orders","partitions":1}""");
         return node;

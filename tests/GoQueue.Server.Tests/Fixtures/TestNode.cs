@@ -1,3 +1,4 @@
+using GoQueue.Broker.Forwarding;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Hosting;
 using GoQueue.Server.Hosting.DataDirectory;
@@ -60,6 +61,9 @@ internal sealed class TestNode : IAsyncDisposable
         await host.StartAsync(default);
         return new TestNode(own, claim, host, log);
     }
+
+    /// <summary>Routes every request to the broker's own partitions, for a test that has replaced them.</summary>
+    public static RunningBroker WithoutForwarding(RunningBroker broker) => broker with { Routes = new HereOnly(broker.Partitions) };
 
     public static ServerOptions Options(string folder, IReadOnlyList<string> settings)
     {

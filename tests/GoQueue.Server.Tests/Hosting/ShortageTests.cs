@@ -31,7 +31,7 @@ public sealed class ShortageTests
     public async Task A_request_in_which_the_runtime_runs_out_of_memory_may_be_repeated_and_takes_the_node_out_of_service()
     {
         InMemoryBroker broker = new();
-        await using TestNode node = await TestNode.StartAsync(wrap: real => real with { Routes = null, Topics = broker, Partitions = broker });
+        await using TestNode node = await TestNode.StartAsync(wrap: real => TestNode.WithoutForwarding(real with { Topics = broker, Partitions = broker }));
         await node.CreateTopicAsync("orders");
         broker.NextPublishThrows = new OutOfMemoryException();
         RestAnswer refused = await node.SendAsync("POST", "/v1/topics/orders/publish", """{"value":"a"}""");

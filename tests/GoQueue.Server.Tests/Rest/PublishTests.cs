@@ -29,7 +29,7 @@ public sealed class PublishTests(NodeFixture fixture) : IClassFixture<NodeFixtur
     [InlineData(ErrorCode.NotEnoughReplicas, "", true, false)]
     public async Task A_problem_does_not_invite_to_store_a_message_twice(ErrorCode code, string query, bool isRetriable, bool mayBeStored)
     {
-        await using TestNode refusing = await TestNode.StartAsync(wrap: broker => broker with { Routes = null, Partitions = new RefusingPartitions(broker.Partitions, refused: 0, code) });
+        await using TestNode refusing = await TestNode.StartAsync(wrap: broker => TestNode.WithoutForwarding(broker with { Partitions = new RefusingPartitions(broker.Partitions, refused: 0, code) }));
         await refusing.CreateTopicAsync("t");
         foreach ((string call, string body) in new[] { ("publish", """{"value":"v"}"""), ("batch", """{"messages":[{"value":"v"}]}""") })
         {

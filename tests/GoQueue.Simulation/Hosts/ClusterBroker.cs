@@ -70,19 +70,19 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
 
     public bool IsServing => member is not null;
 
-    public ITopicRequests Topics => node!.Topics;
+    public ITopicRequests Topics => node!.Api.Topics;
 
     public IPartitionRequests Partitions => partitions!;
 
-    public IProducerRequests Producers => node!.Producers;
+    public IProducerRequests Producers => node!.Api.Producers;
 
     public IGroupRequests Groups => groups!;
 
     public IDelayedRequests Delayed => delayed!;
 
-    public IScheduleRequests Schedules => node!.Schedules;
+    public IScheduleRequests Schedules => node!.Api.Schedules;
 
-    public ITransactionRequests Transactions => node!.Transactions;
+    public ITransactionRequests Transactions => node!.Api.Transactions;
 
     public IClusterRequests Cluster => member!.Requests;
 
@@ -144,9 +144,9 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
         };
         node = await BrokerNode.OpenAsync(options, brokerSide, launch.Data, used);
         FaultSource fault = new(shape.Fault, new SeededStream(launch.Process.Loop.Seed, $"fault-{launch.Host.Index}-life-{launch.Host.Boots}").AsRandom(), launch.Process.Time);
-        partitions = fault.Around(node.Partitions);
-        groups = fault.Around(node.Groups);
-        delayed = fault.Around(node.Delayed);
+        partitions = fault.Around(node.Api.Partitions);
+        groups = fault.Around(node.Api.Groups);
+        delayed = fault.Around(node.Api.Delayed);
         Endpoint here = new("sim", launch.Host.Index + 1);
         RegistrationOptions registration = new() { Incarnation = launch.Host.Incarnation, Endpoints = new BrokerEndpoints(here, here, here) };
         member = ClusterMember.Start(launch.Host.Node, registration, shape.Controller, brokerSide, launch.Data, used, metadata, launch.Peers);

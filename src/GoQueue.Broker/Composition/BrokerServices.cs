@@ -1,0 +1,132 @@
+using GoQueue.Broker.Controller;
+using GoQueue.Broker.Delayed;
+using GoQueue.Broker.Delayed.Recurring;
+using GoQueue.Broker.Delivery;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Maintenance;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Planning;
+using GoQueue.Broker.Producers;
+using GoQueue.Broker.Quotas;
+using GoQueue.Broker.Redriving;
+using GoQueue.Broker.Replication;
+using GoQueue.Broker.Schemas;
+using GoQueue.Broker.Topics;
+using GoQueue.Broker.Tracing;
+using GoQueue.Core;
+using GoQueue.Metadata;
+
+namespace GoQueue.Broker.Composition;
+
+/// <summary>Creates the implementation of each interface in <see cref="BrokerApi"/>, and lists the background loops.</summary>
+internal sealed class BrokerServices
+{
+    private readonly BrokerOptions options;
+    private readonly BrokerEnvironment environment;
+    private readonly IMetadataLog metadata;
+    private readonly PartitionTable partitions;
+    private readonly TraceWriter? traces;
+
+    public BrokerServices(
+        BrokerOptions options, BrokerEnvironment environment, IMetadataLog metadata, PartitionTable partitions, TraceWriter? traces)
+    {
+        this.options = options;
+        this.environment = environment;
+        this.metadata = metadata;
+        this.partitions = partitions;
+        this.traces = traces;
+
+        TopicRequests topics = new(options, environment, metadata, partitions);
+        Leader = new LeaderServices(options, environment, metadata, partitions, topics);
+        (Membership, GroupRequests groups) = StartGroups();
+        (Redrives, RedriveRequests redrives) = CreateRedrives(topics, groups);
+        Quotas = CreateQuotas();
+        Api = new BrokerApi
+        {
+            Topics = topics,
+            DeletedTopics = topics,
+            Partitions = Leader.Partitions,
+            Routes = Leader.Routes,
+            Producers = new ProducerRequests(metadata),
+            Groups = groups,
+            Redrives = redrives,
+            Delayed = new DelayedRequests(Leader.Routes, Leader.Clock),
+            Schedules = new ScheduleRequests(Leader.Routes, Leader.Clock),
+            Transactions = Leader.Coordinator,
+            Quotas = Quotas,
+            Schemas = new SchemaRequests(environment, metadata, Leader.Documents),
+            Acts = CreatePlanner(),
+            CatchUps = new CatchUpRequests(options.Node, partitions, metadata, environment.Peers),
+            Traces = new TraceRequests(new TraceNodes(options.Node, traces, metadata, environment.Peers), metadata),
+            Metadata = metadata,
+            Held = ListReplicas,
+            NextDue = Leader.NextDue,
+        };
+    }
+
+    public BrokerApi Api { get; }
+
+    public LeaderServices Leader { get; }
+
+    public GroupMembership Membership { get; }
+
+    public RedriveRounds Redrives { get; }
+
+    public ClusterQuotas Quotas { get; }
+
+    private TimeProvider SessionTime => environment.Sessions ?? environment.Time;
+
+    /// <summary>Starts the loops. Changing their order changes the run of every simulator seed.</summary>
+    public void StartLoops(BackgroundWork background)
+    {
+        if (traces is not null)
+        {
+            background.Start("writing traces", traces.RunAsync);
+        }
+
+        background.Start("following the metadata log", partitions.FollowAsync);
+        background.Start("maintenance", new MaintenanceRounds(options, environment, partitions).RunAsync);
+        background.Start("scrubbing", new ScrubRounds(options, environment, partitions).RunAsync);
+        background.Start("expiring leases", new DeliveryRounds(environment, partitions, Leader.Deliveries, Leader.Transactions).RunAsync);
+        background.Start("completing partition splits", new SplitEnds(environment, partitions, metadata).RunAsync);
+        background.Start("removing deleted topics", new DeletedTopicRounds(options.Node, environment, partitions, metadata).RunAsync);
+        background.Start("delivering delayed messages", Leader.Due.RunAsync);
+        background.Start("measuring consumer lag", new GroupLag(environment, partitions, metadata, Leader.Routes).RunAsync);
+    }
+
+    private (GroupMembership Membership, GroupRequests Requests) StartGroups()
+    {
+        GroupMembership membership = GroupMembership.Start(
+            options.Node, options.Groups, environment with { Time = SessionTime }, metadata, options.Replication.Replica);
+        GroupRequests groups = new(membership, Leader.Routes, metadata, environment.Time, environment.Traces, RankOf);
+        membership.OnIdleGroup(groups.WouldRepeatAsync, groups.ForgetAsync);
+        return (membership, groups);
+
+        int RankOf(TopicPartition partition, GroupId group) =>
+            partitions.TryGet(partition, out PartitionLoop? loop, out _) ? Leader.Deliveries.RankOf(loop, group) : LaneTable.UsualRank;
+    }
+
+    private (RedriveRounds Loop, RedriveRequests Requests) CreateRedrives(TopicRequests topics, GroupRequests groups)
+    {
+        RedriveRequests requests = new(environment, metadata, topics, new LetterScan(Leader.Routes, groups, environment.Time));
+        return (new RedriveRounds(environment, metadata, requests, topics, Leader.Routes, groups, Leader.Coordinator), requests);
+    }
+
+    private ClusterQuotas CreateQuotas() =>
+        new(options.Node, metadata, environment.Peers, SessionTime, partitions, Leader.OverQuota, environment.Metrics.Quotas);
+
+    private PlannedActs? CreatePlanner() => environment.Quorum is { } quorum
+        ? new PlannedActs(metadata, quorum, environment.CatchUpAsync, (log, members) => new ActPorts(
+            log.Image,
+            new ClusterRequests(options.Node, log, members),
+            new SchemaRequests(environment, log, Leader.Documents),
+            new TopicRequests(options, environment, log, log is TrialLog ? null : partitions)))
+        : null;
+
+    private HeldPartition[] ListReplicas() =>
+    [
+        .. partitions.InOrder().Select(static loop =>
+            new HeldPartition(loop.Partition, loop.SizeBytes, Math.Max(0, loop.Status.HighWatermark.Value - loop.Status.LogEnd.Value))),
+    ];
+}

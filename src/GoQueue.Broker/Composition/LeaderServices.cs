@@ -1,0 +1,72 @@
+using GoQueue.Broker.Delayed;
+using GoQueue.Broker.Delivery;
+using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Quotas;
+using GoQueue.Broker.Schemas;
+using GoQueue.Broker.Topics;
+using GoQueue.Broker.Transactions;
+using GoQueue.Core;
+using GoQueue.Metadata;
+using GoQueue.Replication;
+
+namespace GoQueue.Broker.Composition;
+
+/// <summary>Creates the services that handle requests for the partitions that this node leads, and starts the router.</summary>
+internal sealed class LeaderServices
+{
+    public LeaderServices(
+        BrokerOptions options, BrokerEnvironment environment, IMetadataLog metadata, PartitionTable partitions, ITopicRequests topics)
+    {
+        ReplicaOptions replica = options.Replication.Replica;
+        Coordinator = new TransactionCoordinator(options.Transactions, environment, metadata);
+
+        // The router depends on these services, so they look it up on use.
+        DeadLetters = new DeadLetters(metadata, topics, Coordinator, () => Routes!, environment.Time);
+        SplitParents parents = new(metadata, () => Routes!);
+        Deliveries = new DeliveryTable(new DeliveryServices(metadata, environment, DeadLetters, parents, replica));
+        Deliveries.AddOperations(Operations);
+
+        Clock = new CorrectedTime(environment.Time, environment.Agreed);
+        BrokerEnvironment corrected = environment with { Time = Clock };
+        Due = new DueRounds(corrected, Clock, partitions, replica);
+        SchemaGate schemas = new(environment, metadata, Documents);
+        ScheduleTable schedules = new(corrected, Due, schemas, OverQuota);
+        schedules.AddOperations(Operations);
+
+        Transactions = new TransactionTable(Coordinator, environment, Deliveries, schedules, replica);
+        Transactions.AddOperations(Operations);
+
+        PartitionRequests.AddOperations(Operations);
+        FormatGate formats = new(metadata, environment.Peers);
+        Partitions = new PartitionRequests(partitions, environment, Operations, Transactions, schemas, OverQuota, formats);
+        Routes = PartitionRouter.Start(options, environment, Partitions, metadata);
+        Coordinator.Start(options.Node, Routes);
+    }
+
+    public OperationTable Operations { get; } = new();
+
+    public SchemaDocuments Documents { get; } = new();
+
+    public FullTopics OverQuota { get; } = new();
+
+    public TransactionCoordinator Coordinator { get; }
+
+    public DeadLetters DeadLetters { get; }
+
+    public DeliveryTable Deliveries { get; }
+
+    public CorrectedTime Clock { get; }
+
+    public DueRounds Due { get; }
+
+    public TransactionTable Transactions { get; }
+
+    public IPartitionRequests Partitions { get; }
+
+    public IPartitionRoutes Routes { get; }
+
+    /// <summary>See <see cref="BrokerApi.NextDue"/>.</summary>
+    public UnixMillis? NextDue(UnixMillis time) => Deliveries.IsExpiring || Coordinator.HasOverdue(time) ? null : Due.NextDue(time);
+}
