@@ -7,6 +7,7 @@ using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Policy;
 using GoQueue.Metadata.Quorum;
 using GoQueue.Metadata.Topics;
+using GoQueue.Threading;
 
 namespace GoQueue.Broker.Controller;
 
@@ -28,7 +29,7 @@ internal sealed partial class ControllerLoop
     private readonly IMetadataLog metadata;
     private readonly IMetadataQuorum quorum;
     private readonly IPeerTransport peers;
-    private readonly Signal woken = new();
+    private readonly AsyncSignal woken = new();
     private readonly Lock livenessGate = new();
     private readonly BrokerLiveness liveness;
     private readonly VoterClocks clocks = new(); // under the gate, too
@@ -81,10 +82,10 @@ internal sealed partial class ControllerLoop
     {
         while (true)
         {
-            TaskCompletionSource wake = woken.Next;
+            woken.Reset();
             TimeSpan pause = await RoundAsync(cancellationToken);
             TimeSpan before = Now;
-            await Signal.WaitAsync(wake, pause, environment.Rounds, cancellationToken);
+            await woken.WaitAsync(pause, environment.Rounds, cancellationToken);
             if (Now - before > pause + options.PauseNoticed)
             {
                 Log.ControllerPaused(environment.Logger, (long)(Now - before).TotalMilliseconds);
@@ -120,7 +121,7 @@ internal sealed partial class ControllerLoop
         bool isWaitingForUs = broker is not null && (broker.IsFenced || (beat.WantsToStop && !broker.IsStopping));
         if (isWaitingForUs)
         {
-            woken.Wake();
+            woken.Set();
         }
 
         return new HeartbeatAnswer(beat.WantsToStop && broker is not null && ControllerPolicy.MayStop(broker, View(image)), clock);
@@ -143,7 +144,7 @@ internal sealed partial class ControllerLoop
             liveness.LinkChanged(change, Now);
         }
 
-        woken.Wake();
+        woken.Set();
     }
 
     /// <summary>What is due now; answers how long to wait for a reason to look again.</summary>
@@ -320,7 +321,7 @@ internal sealed partial class ControllerLoop
         while (true)
         {
             seen = (await metadata.WaitForChangeAsync(seen, cancellationToken)).Version;
-            woken.Wake();
+            woken.Set();
         }
     }
 
@@ -329,7 +330,7 @@ internal sealed partial class ControllerLoop
         while (true)
         {
             long seen = quorum.Status.Sequence;
-            woken.Wake();
+            woken.Set();
             await quorum.WaitForStatusChangeAsync(seen, cancellationToken);
         }
     }

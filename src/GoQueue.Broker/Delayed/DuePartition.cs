@@ -3,12 +3,12 @@ using GoQueue.Broker.Delayed.Operations;
 using GoQueue.Broker.Delayed.Recurring;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
-using GoQueue.Broker.Registration;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Partitions;
 using GoQueue.Partitions.Schedule;
 using GoQueue.Replication;
+using GoQueue.Threading;
 
 namespace GoQueue.Broker.Delayed;
 
@@ -16,7 +16,7 @@ namespace GoQueue.Broker.Delayed;
 /// Delivers what is due in one partition, some at a time: it prepares the batches beside the partition's turns, and waits until they are committed before it takes the next. So a
 /// burst leaves the room between two portions to ordinary traffic.
 /// </summary>
-internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment environment, Signal signal, ReplicaOptions replica)
+internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment environment, AsyncSignal signal, ReplicaOptions replica)
 {
     private const int MaxMessages = 1000;
     private const int MaxBytes = 512 << 10;
@@ -126,7 +126,7 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
             isWorking = false;
         }
 
-        signal.Wake();
+        signal.Set();
     }
 
     private async Task WorkAsync(LeaderEpoch epoch)

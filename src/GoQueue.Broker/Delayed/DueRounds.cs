@@ -1,8 +1,8 @@
 using GoQueue.Broker.PartitionLoops;
-using GoQueue.Broker.Registration;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Replication;
+using GoQueue.Threading;
 
 namespace GoQueue.Broker.Delayed;
 
@@ -19,7 +19,7 @@ internal sealed class DueRounds(BrokerEnvironment environment, CorrectedTime clo
     private static readonly TimeSpan FirstSleep = TimeSpan.FromMilliseconds(10);
 
     private readonly Dictionary<PartitionLoop, DuePartition> known = []; // under itself
-    private readonly Signal signal = new();
+    private readonly AsyncSignal signal = new();
     private readonly TaskCompletionSource begun = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long now;
     private bool isWrong; // the clock, as others see it; told once
@@ -42,7 +42,7 @@ internal sealed class DueRounds(BrokerEnvironment environment, CorrectedTime clo
                     continue;
                 }
 
-                TaskCompletionSource woken = signal.Next;
+                signal.Reset();
                 long looked = environment.Time.GetTimestamp();
                 UnixMillis now = replica.Has(DeliberateBugs.TrustWallClock) ? clock.Wall : UnixMillis.From(clock);
                 if (now.Value < this.now - (long)DueClock.MaxStep.TotalMilliseconds)
@@ -65,7 +65,7 @@ internal sealed class DueRounds(BrokerEnvironment environment, CorrectedTime clo
                 }
 
                 long sleep = Math.Min(Look(now).Value - now.Value, (long)LongestSleep.TotalMilliseconds);
-                await SleepAsync(woken, looked, TimeSpan.FromMilliseconds(Math.Max(1, sleep)), cancellationToken);
+                await SleepAsync(looked, TimeSpan.FromMilliseconds(Math.Max(1, sleep)), cancellationToken);
             }
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
@@ -80,7 +80,7 @@ internal sealed class DueRounds(BrokerEnvironment environment, CorrectedTime clo
     public void Expect(PartitionLoop partition, UnixMillis dueAt)
     {
         Of(partition).Expect(dueAt);
-        signal.Wake();
+        signal.Set();
     }
 
     /// <summary>How late messages of a partition were; null when this node has delivered none.</summary>
@@ -104,21 +104,21 @@ internal sealed class DueRounds(BrokerEnvironment environment, CorrectedTime clo
 
         if (next is null)
         {
-            signal.Wake();
+            signal.Set();
         }
 
         return next;
     }
 
     /// <summary>Counted from the look at the clock, wherever this thread has been held up since.</summary>
-    private async Task SleepAsync(TaskCompletionSource woken, long looked, TimeSpan sleep, CancellationToken cancellationToken)
+    private async Task SleepAsync(long looked, TimeSpan sleep, CancellationToken cancellationToken)
     {
         long began = environment.Time.GetTimestamp();
         TimeSpan left = sleep - TimeSpan.FromMilliseconds((long)environment.Time.GetElapsedTime(looked, began).TotalMilliseconds);
-        Task slept = Signal.WaitAsync(woken, left > TimeSpan.Zero ? left : sleep, environment.Rounds, cancellationToken);
+        Task slept = signal.WaitAsync(left > TimeSpan.Zero ? left : sleep, environment.Rounds, cancellationToken);
         if (left <= TimeSpan.Zero || environment.Time.GetElapsedTime(began).TotalMilliseconds >= 1)
         {
-            signal.Wake();
+            signal.Set();
         }
 
         await slept;

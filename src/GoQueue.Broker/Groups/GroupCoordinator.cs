@@ -8,6 +8,7 @@ using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Groups.Assigning;
 using GoQueue.Metadata.Topics;
 using GoQueue.Replication;
+using GoQueue.Threading;
 
 namespace GoQueue.Broker.Groups;
 
@@ -25,7 +26,7 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
     private static readonly TimeSpan LongestStep = MemberImage.MinSessionTimeout / 2;
 
     private readonly Lock gate = new();
-    private readonly Signal woken = new();
+    private readonly AsyncSignal woken = new();
     private readonly SortedDictionary<GroupId, CoordinatedGroup> groups = [];
 
     // The loop's own.
@@ -61,7 +62,7 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
             joining = group.Join(new WaitingJoin(join.Member, Now, cancellationToken));
         }
 
-        woken.Wake();
+        woken.Set();
         return await joining;
     }
 
@@ -75,7 +76,7 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
         {
             while (true)
             {
-                TaskCompletionSource wake = woken.Next;
+                woken.Reset();
                 if (proposing.IsCompleted)
                 {
                     await proposing; // a failure of ours ends the loop
@@ -83,7 +84,7 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
 
                 TimeSpan pause = Round(cancellationToken);
                 TimeSpan before = Now;
-                await Signal.WaitAsync(wake, pause, environment.Rounds, cancellationToken);
+                await woken.WaitAsync(pause, environment.Rounds, cancellationToken);
                 if (Now - before > options.TickInterval + options.PauseNoticed)
                 {
                     RenewSessions();
@@ -124,7 +125,7 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
             Result<GroupAnswer> answer = group.Step(call, Now, changed);
             if (group.IsDue)
             {
-                woken.Wake();
+                woken.Set();
             }
 
             return answer;
@@ -254,7 +255,7 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
             }
         }
 
-        woken.Wake();
+        woken.Set();
     }
 
     private MembershipChange ChangeOf(GroupProposal proposal) => !replica.Has(DeliberateBugs.GrantBeforeRevoked) ? proposal.Change : proposal.Change with
@@ -336,7 +337,7 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
         };
         if (group.IsDue)
         {
-            woken.Wake();
+            woken.Set();
         }
 
         return error.Code == ErrorCode.None ? new GroupAnswer(member, group.Image.Version) : error;
@@ -388,7 +389,7 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
             while (true)
             {
                 version = (await metadata.WaitForChangeAsync(version, cancellationToken)).Version;
-                woken.Wake();
+                woken.Set();
             }
         }
         catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)

@@ -6,6 +6,7 @@ using GoQueue.Metadata;
 using GoQueue.Metadata.Brokers;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Quorum;
+using GoQueue.Threading;
 
 namespace GoQueue.Broker.Registration;
 
@@ -31,7 +32,7 @@ internal sealed class BrokerRegistration(
     IPeerTransport peers,
     ControllerLoop controller)
 {
-    private readonly Signal woken = new();
+    private readonly AsyncSignal woken = new();
     private readonly TaskCompletionSource mayStop = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long epoch;
     private volatile bool wantsToStop;
@@ -73,7 +74,7 @@ internal sealed class BrokerRegistration(
     public async Task<bool> StopAsync()
     {
         wantsToStop = true;
-        woken.Wake();
+        woken.Set();
         long started = environment.Time.GetTimestamp();
         long lastController = started;
         while (!mayStop.Task.IsCompleted)
@@ -133,7 +134,7 @@ internal sealed class BrokerRegistration(
             while (true)
             {
                 long seen = quorum.Status.Sequence;
-                woken.Wake();
+                woken.Set();
                 await quorum.WaitForStatusChangeAsync(seen, cancellationToken);
             }
         }
@@ -148,7 +149,7 @@ internal sealed class BrokerRegistration(
     {
         while (true)
         {
-            TaskCompletionSource wake = woken.Next;
+            woken.Reset();
             Heartbeat beat = new(current, metadata.Image.Version, wantsToStop, environment.Agreed.Own?.Invoke() ?? UnixMillis.From(environment.Time));
             Result<HeartbeatAnswer> answered = await SendAsync(beat, cancellationToken);
             if (answered.TryGet(out HeartbeatAnswer answer, out Error error))
@@ -165,7 +166,7 @@ internal sealed class BrokerRegistration(
                 return;
             }
 
-            await Signal.WaitAsync(wake, options.HeartbeatInterval, environment.Rounds, cancellationToken);
+            await woken.WaitAsync(options.HeartbeatInterval, environment.Rounds, cancellationToken);
         }
     }
 

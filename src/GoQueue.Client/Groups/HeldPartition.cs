@@ -1,3 +1,5 @@
+using GoQueue.Threading;
+
 namespace GoQueue.Client.Groups;
 
 /// <summary>A partition that messages come from, as long as they do: one that leaves and returns is another one.</summary>
@@ -18,7 +20,7 @@ internal sealed class HeldPartition(PartitionName name)
     public bool IsRevoked => isRevoked;
 
     /// <summary>Set when a message of a revoked partition was settled.</summary>
-    public WorkSignal Settled { get; } = new();
+    public AsyncSignal Settled { get; } = new();
 
     /// <summary>With automatic commits, everything before this offset is done; -1 when nothing was read.</summary>
     public long Done

@@ -1,3 +1,5 @@
+using GoQueue.Threading;
+
 namespace GoQueue.Client.Groups;
 
 /// <summary>
@@ -12,7 +14,7 @@ internal sealed class PrefetchWindow(int mostMessages, int mostBytes, ClientCloc
     private const int MostAtOnce = 4 << 20;
 
     private readonly Lock gate = new();
-    private readonly WorkSignal room = new();
+    private readonly AsyncSignal room = new();
     private int size = 1;
     private int waiting;
     private int had = int.MaxValue; // after the last answer

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using GoQueue.Client.Transport;
 using GoQueue.Client.Wire;
 using GoQueue.Core;
+using GoQueue.Threading;
 
 namespace GoQueue.Client.Producing;
 
@@ -16,7 +17,7 @@ internal sealed class PublishCall : IAsyncDisposable
     private const int MaxAnswerBytes = 1 << 20; // an answer is some forty bytes, and a sentence when it is a refusal
 
     private readonly GrpcChannel channel;
-    private readonly WorkSignal signal;
+    private readonly AsyncSignal signal;
     private readonly string? credential;
     private readonly CancellationTokenSource stopping = new();
     private readonly IDuplexCall call;
@@ -25,7 +26,7 @@ internal sealed class PublishCall : IAsyncDisposable
     private Task writing = Task.CompletedTask;
     private volatile GoQueueException? failure;
 
-    public PublishCall(GrpcChannel channel, WorkSignal signal)
+    public PublishCall(GrpcChannel channel, AsyncSignal signal)
     {
         this.channel = channel;
         this.signal = signal;

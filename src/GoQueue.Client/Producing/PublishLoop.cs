@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using GoQueue.Core;
+using GoQueue.Threading;
 
 namespace GoQueue.Client.Producing;
 
@@ -16,7 +17,7 @@ internal sealed partial class PublishLoop
     private readonly ProducerContext context;
     private readonly Action roomFreed;
     private readonly ClientClock clock;
-    private readonly WorkSignal signal = new();
+    private readonly AsyncSignal signal = new();
     private readonly ConcurrentQueue<PartitionQueue> ready = new();
     private readonly ConcurrentQueue<ProducerBatch> lingering = new();
     private readonly ConcurrentQueue<Action> requests = new();
@@ -34,7 +35,7 @@ internal sealed partial class PublishLoop
         this.context = context;
         this.roomFreed = roomFreed;
         clock = context.Clock;
-        timer = clock.Time.CreateTimer(static signal => ((WorkSignal)signal!).Set(), signal, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        timer = clock.Time.CreateTimer(static signal => ((AsyncSignal)signal!).Set(), signal, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         running = Task.Run(RunAsync);
     }
 

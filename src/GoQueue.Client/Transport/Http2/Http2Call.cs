@@ -1,4 +1,5 @@
 using System.Net;
+using GoQueue.Threading;
 
 namespace GoQueue.Client.Transport.Http2;
 
@@ -8,7 +9,7 @@ namespace GoQueue.Client.Transport.Http2;
 internal sealed class Http2Call(Http2Connection connection, IResponseBody body)
 {
     private readonly TaskCompletionSource<HttpResponseMessage> opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly WorkSignal windowGrew = new();
+    private readonly AsyncSignal windowGrew = new();
     private HttpResponseMessage? response;
     private volatile Exception? ending;
 

@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Threading;
 
 namespace GoQueue.Client.Transport.Http2;
 
@@ -10,7 +11,7 @@ internal sealed class MessageQueue(int maxMessageBytes) : IResponseBody
 {
     private readonly Lock gate = new();
     private readonly Queue<Message> messages = new();
-    private readonly WorkSignal changed = new(runsInline: true); // the reader goes on where the bytes came: they are in that processor's cache
+    private readonly AsyncSignal changed = new(runsInline: true); // the reader goes on where the bytes came: they are in that processor's cache
     private readonly byte[] prefix = new byte[GrpcFrame.PrefixBytes];
     private Http2Call? call;
     private Message? last; // the one that is not whole

@@ -7,6 +7,7 @@ using GoQueue.Metadata.Tenants;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Protocols.Grpc;
 using GoQueue.Server.Security.Tenants;
+using GoQueue.Threading;
 using Grpc.Core;
 
 namespace GoQueue.Server.Api.Publishing.Grpc;
