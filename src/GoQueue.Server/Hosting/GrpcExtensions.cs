@@ -1,38 +1,14 @@
-using GoQueue.Broker.Forwarding;
-using GoQueue.Broker.Operations;
-using GoQueue.Broker.Quotas;
-using GoQueue.Broker.Topics;
-using GoQueue.Metadata.Access;
-using GoQueue.Server.Api.Access;
-using GoQueue.Server.Api.Browsing;
-using GoQueue.Server.Api.Cluster;
-using GoQueue.Server.Api.DeadLetters;
-using GoQueue.Server.Api.Delayed;
-using GoQueue.Server.Api.Groups;
-using GoQueue.Server.Api.Node;
-using GoQueue.Server.Api.Plans;
-using GoQueue.Server.Api.Publishing.Grpc;
-using GoQueue.Server.Api.Reading.Grpc;
-using GoQueue.Server.Api.Schedules;
-using GoQueue.Server.Api.Schemas;
-using GoQueue.Server.Api.Tenants;
-using GoQueue.Server.Api.Topics;
-using GoQueue.Server.Api.Traces;
-using GoQueue.Server.Api.Transactions;
 using GoQueue.Server.Configuration;
-using GoQueue.Server.Protocols.Connections;
+using GoQueue.Server.Protocols.Calls;
 using GoQueue.Server.Protocols.Grpc;
 using GoQueue.Server.Runtime;
-using GoQueue.Server.Security;
-using GoQueue.Server.Security.Tenants;
 using Grpc.HealthCheck;
 using Grpc.Reflection;
 using Microsoft.AspNetCore.Authorization;
-using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace GoQueue.Server.Hosting;
 
-/// <summary>How the host takes the gRPC layer in. The ports of topics and producers and the view of the metadata must be registered, and that of the partitions or their routes.</summary>
+/// <summary>Registers the gRPC server and builds its request pipeline.</summary>
 internal static class GrpcExtensions
 {
     public static IServiceCollection AddGoQueueGrpc(this IServiceCollection services, GrpcLimits limits, AccessOptions access)
@@ -49,29 +25,15 @@ internal static class GrpcExtensions
             options.CompressionProviders = [new BoundedGzip(limits.MaxMessageBytes)];
         });
         services.AddSingleton(limits);
-        services.AddAccess(access);
-        services.TryAddSingleton<IPartitionRoutes>(all => new HereOnly(all.GetRequiredService<IPartitionRequests>()));
+        services.AddSingleton(static all => new ServedServices(all.GetRequiredService<CallTable>().Services));
         services.AddSingleton<NodeServing>();
         services.AddSingleton(all => all.GetRequiredService<NodeServing>().Health);
         services.AddSingleton(all => new CallWatchdog(limits, all.GetRequiredService<TimeProvider>()));
         services.AddSingleton<GrpcFrontDoor>();
-        services.AddSingleton<MetadataPoll>();
-        services.AddSingleton(static all => new TopicChanges(all.GetRequiredService<ITopicRequests>(), all.GetRequiredService<ActPlans>));
-        services.AddSingleton<MessageRemoval>();
-        services.AddSingleton<TopicDeletion>();
-        services.AddSingleton<TopicBrowser>();
-        services.AddSingleton<MessageSearch>();
-        services.AddSingleton<Func<TopicSurvey>>(static all => all.GetRequiredService<TopicSurvey>);
-        services.AddSingleton<GoQueueService>();
-        services.AddSingleton(Reflection.V1Service);
-        services.AddSingleton(Reflection.V1AlphaService);
+        services.AddSingleton(static all => all.GetRequiredService<ServedServices>().ReflectionV1);
+        services.AddSingleton(static all => all.GetRequiredService<ServedServices>().ReflectionV1Alpha);
 
-        services.AddSingleton<WritingTenants>();
-        services.AddSingleton(static all => new QuotaGate(all.GetRequiredService<IMetadataView>(), () => all.GetService<BrokerPorts>()?.IfOpen?.Quotas, all.GetRequiredService<WritingTenants>(), all.GetRequiredService<TimeProvider>()));
         services.AddSingleton<CountRefusal>(static all => code => all.GetService<BrokerPorts>()?.IfOpen?.PublishRefused?.Invoke(code));
-        services.AddSingleton<PublishMethods>();
-        services.AddSingleton<SubscriptionPlaces>();
-        services.AddSingleton<ReadMethods>();
         return services;
     }
 
@@ -85,27 +47,9 @@ internal static class GrpcExtensions
 
     private static void Map(IEndpointRouteBuilder endpoints)
     {
-        // Before the generated methods of the same names, which nobody has overridden.
-        const int First = -1;
         EndsWithTheNodeAttribute endsWithTheNode = new();
         AllowAnonymousAttribute everybody = new();
-        endpoints.MapGrpcService(endpoints.ServiceProvider.GetRequiredService<PublishMethods>().Definition).WithOrder(First)
-            .WithMetadata(new NeedsAttribute(AccessActions.Publish, ResourceKind.Topic, NeedsAttribute.Handler));
-        endpoints.MapGrpcService(endpoints.ServiceProvider.GetRequiredService<ReadMethods>().Definition).WithOrder(First)
-            .WithMetadata(endsWithTheNode, new NeedsAttribute(AccessActions.Consume, ResourceKind.Topic, NeedsAttribute.Handler));
-
-        endpoints.MapGrpcService<GoQueueService>();
-        endpoints.MapGrpcService<ClusterService>();
-        endpoints.MapGrpcService<NodeService>();
-        endpoints.MapGrpcService<AccessService>();
-        endpoints.MapGrpcService<TenantService>();
-        endpoints.MapGrpcService<GroupService>();
-        endpoints.MapGrpcService<RedriveService>();
-        endpoints.MapGrpcService<DelayedService>();
-        endpoints.MapGrpcService<TransactionService>();
-        endpoints.MapGrpcService<ScheduleService>();
-        endpoints.MapGrpcService<SchemaService>();
-        endpoints.MapGrpcService<TraceService>();
+        endpoints.ServiceProvider.GetRequiredService<CallTable>().MapGrpc(endpoints);
         endpoints.MapGrpcService<HealthServiceImpl>().WithMetadata(endsWithTheNode, everybody);
         endpoints.MapGrpcService<ReflectionV1ServiceImpl>().WithMetadata(endsWithTheNode, everybody);
         endpoints.MapGrpcService<ReflectionServiceImpl>().WithMetadata(endsWithTheNode, everybody);

@@ -1,10 +1,11 @@
 using System.Collections.Frozen;
 using GoQueue.Core;
-using GoQueue.Server.Api.Node;
 using GoQueue.Server.Api.Schemas;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Observability.Metrics;
+using GoQueue.Server.Protocols.Calls;
 using GoQueue.Server.Protocols.Connections;
+using GoQueue.Server.Protocols.Grpc;
 using GoQueue.Server.Protocols.OpenApi;
 using GoQueue.Server.Protocols.Rest;
 using GoQueue.Server.Protocols.WebConsole;
@@ -74,7 +75,14 @@ internal static class Pipelines
 
             try
             {
-                await next(context);
+                try
+                {
+                    await next(context);
+                }
+                catch (CallRejectedException rejected)
+                {
+                    await Problem.WriteAsync(context, rejected.Error);
+                }
             }
             catch (Exception)
             {
@@ -92,9 +100,7 @@ internal static class Pipelines
         branch.UseEndpoints(static endpoints =>
         {
             RouteGroupBuilder all = endpoints.MapGroup(string.Empty);
-            all.MapRest();
-            all.MapSchemas();
-            all.MapHealth();
+            endpoints.ServiceProvider.GetRequiredService<CallTable>().MapRest(all);
             all.MapDocumentation();
             all.MapConsole();
             all.AnswerHead();

@@ -1,7 +1,10 @@
+using GoQueue.Broker.Quotas;
 using GoQueue.Server.Configuration;
+using GoQueue.Server.Configuration.Credentials;
 using GoQueue.Server.Runtime;
 using GoQueue.Server.Security.Audit;
 using GoQueue.Server.Security.Authentication;
+using GoQueue.Server.Security.Tenants;
 
 namespace GoQueue.Server.Security;
 
@@ -28,6 +31,10 @@ internal static class AccessServices
             all.GetRequiredService<TimeProvider>()));
         services.AddSingleton<AccessGate>();
         services.AddSingleton<AccessDoor>();
+        services.AddSingleton<WritingTenants>();
+        services.AddSingleton(static all => new QuotaGate(all.GetRequiredService<IMetadataView>(), () => all.GetService<BrokerPorts>()?.IfOpen?.Quotas, all.GetRequiredService<WritingTenants>(), all.GetRequiredService<TimeProvider>()));
+        services.AddSingleton<CertificateWatch>();
+        services.AddHostedService(static all => all.GetRequiredService<CertificateWatch>());
         if (!options.IsOn)
         {
             return services;

@@ -45,19 +45,3 @@ internal sealed class AuditedAttribute(bool isFrequent = false) : Attribute
 {
     public bool IsFrequent => isFrequent;
 }
-
-internal static class NeedsExtensions
-{
-    /// <inheritdoc cref="NeedsAttribute"/>
-    public static IEndpointConventionBuilder Needs(this IEndpointConventionBuilder endpoint, AccessActions action, ResourceKind resource, string? names = null) =>
-        endpoint.WithMetadata(new NeedsAttribute(action, resource, names));
-
-    /// <inheritdoc cref="NeedsAdminAttribute"/>
-    public static IEndpointConventionBuilder NeedsAdmin(this IEndpointConventionBuilder endpoint) => endpoint.WithMetadata(new NeedsAdminAttribute());
-
-    /// <inheritdoc cref="NeedsNoRightAttribute"/>
-    public static IEndpointConventionBuilder NeedsNoRight(this IEndpointConventionBuilder endpoint) => endpoint.WithMetadata(new NeedsNoRightAttribute());
-
-    /// <inheritdoc cref="AuditedAttribute"/>
-    public static IEndpointConventionBuilder Audited(this IEndpointConventionBuilder endpoint, bool isFrequent = false) => endpoint.WithMetadata(new AuditedAttribute(isFrequent));
-}

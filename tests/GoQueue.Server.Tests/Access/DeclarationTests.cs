@@ -13,16 +13,14 @@ namespace GoQueue.Server.Tests.Access;
 /// <summary>What each REST route and gRPC method needs stands beside it. A forgotten one is for admins only, and named here.</summary>
 public sealed class DeclarationTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
-    /// <summary>Without the generated methods that stand behind ours of the same name, which nobody reaches.</summary>
-    private IEnumerable<RouteEndpoint> Endpoints => fixture.Node.Host.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
-        .GroupBy(NameOf).Select(static same => same.MinBy(static endpoint => endpoint.Order)!);
+    private IEnumerable<RouteEndpoint> Endpoints => fixture.Node.Host.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>();
 
     [Fact]
     public void Every_endpoint_declares_what_its_caller_needs()
     {
         Assert.True(Endpoints.Count() > 100, "the endpoints were not found");
         Assert.Empty(Endpoints.Where(static endpoint => !endpoint.Metadata.Any(static one => one is NeedsAttribute or NeedsAdminAttribute or NeedsNoRightAttribute or IAllowAnonymous))
-            .Select(static endpoint => $"{NameOf(endpoint)}: add .Needs(...) to the route or [Needs(...)] to the method"));
+            .Select(static endpoint => $"{NameOf(endpoint)}: add .Needs(...) to its entry in the call table"));
     }
 
     [Fact]

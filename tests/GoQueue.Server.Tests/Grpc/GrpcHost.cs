@@ -1,12 +1,13 @@
 using System.Net;
+using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
-using GoQueue.Broker.Operations;
 using GoQueue.Broker.Producers;
 using GoQueue.Broker.Topics;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Hosting;
+using GoQueue.Server.Observability;
 using GoQueue.Server.Protocols.Grpc;
 using GoQueue.Server.Runtime;
 using GoQueue.Server.Tests.Fakes;
@@ -66,19 +67,16 @@ internal sealed class GrpcHost : IAsyncDisposable
             limits.ApplyTo(kestrel.Limits);
             kestrel.Listen(IPAddress.Loopback, 0, listen => listen.Protocols = HttpProtocols.Http2);
         });
-        builder.Services.AddRouting();
         FailureLog log = new();
         builder.Services.AddLogging(logging => logging.AddProvider(log).AddFilter("Grpc", LogLevel.None)); // as ServerLogging does
-        builder.Services.AddSingleton(TimeProvider.System);
-        builder.Services.AddSingleton(MemoryBudget.Unlimited);
-        builder.Services.AddSingleton<NodeShortages>();
+        ServerServices.Add(builder.Services, TestNode.Options("unused", []) with { Grpc = limits }, NodeClocks.System);
+        builder.Services.AddSingleton<RecentLog>();
         builder.Services.AddSingleton<ITopicRequests>(broker);
-        builder.Services.AddSingleton<IPartitionRequests>(broker);
+        builder.Services.AddSingleton<IPartitionRoutes>(new HereOnly(broker));
         builder.Services.AddSingleton<IProducerRequests>(broker);
         builder.Services.AddSingleton<Func<IDeletedTopicRequests>>(static () => throw new InvalidOperationException("nothing is kept here"));
         builder.Services.AddSingleton<Func<IGroupRequests>>(static () => throw new InvalidOperationException("there are no groups here"));
         builder.Services.AddSingleton<IMetadataView>(new ShownView(metadata));
-        builder.Services.AddGoQueueGrpc(limits, new AccessOptions());
         WebApplication app = builder.Build();
         app.UseGoQueueGrpc();
         app.Services.GetRequiredService<NodeServing>().Report(isServing);

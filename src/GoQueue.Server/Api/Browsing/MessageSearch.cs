@@ -13,7 +13,7 @@ namespace GoQueue.Server.Api.Browsing;
 /// <summary><c>SearchMessages</c>: the search of the REST interface in messages of the protocol.</summary>
 internal sealed class MessageSearch(ITopicRequests topics, TopicBrowser browser, QuotaGate quotas)
 {
-    public async Task<V1.SearchMessagesResponse> AnswerAsync(HttpContext http, V1.SearchMessagesRequest request, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.SearchMessagesResponse>> AnswerAsync(V1.SearchMessagesRequest request, HttpContext http, CancellationToken cancellationToken)
     {
         TopicImage topic = topics.Describe(request.Topic).OrRefuse();
         BrowseQuery query = BrowseQuery.Of(request).OrRefuse();

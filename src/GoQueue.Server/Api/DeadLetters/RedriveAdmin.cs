@@ -15,7 +15,7 @@ namespace GoQueue.Server.Api.DeadLetters;
 /// </summary>
 internal sealed class RedriveAdmin(BrokerPorts broker, AccessGate access)
 {
-    public async ValueTask<Result<V1.RedrivesPlanResponse>> PlanAsync(HttpContext http, V1.RedrivesPlanRequest request, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.RedrivesPlanResponse>> PlanAsync(V1.RedrivesPlanRequest request, HttpContext http, CancellationToken cancellationToken)
     {
         Error? refused = access.Refuse(http, AccessActions.Consume, ResourceKind.Group, request.Topic)
             ?? (request.HasTargetTopic ? access.Refuse(http, AccessActions.Publish, ResourceKind.Topic, request.TargetTopic) : null);
@@ -44,17 +44,17 @@ internal sealed class RedriveAdmin(BrokerPorts broker, AccessGate access)
         return planned.TryGet(out Redrive? redrive, out Error failed) ? new V1.RedrivesPlanResponse { Redrive = ToWire(redrive) } : failed;
     }
 
-    public async ValueTask<Result<V1.RedrivesStartResponse>> StartAsync(HttpContext http, long id, CancellationToken cancellationToken) =>
-        (await ChangeAsync(http, id, broker.Redrives.StartAsync, cancellationToken)).TryGet(out V1.Redrive? redrive, out Error error) ? new V1.RedrivesStartResponse { Redrive = redrive } : error;
+    public async ValueTask<Result<V1.RedrivesStartResponse>> StartAsync(V1.RedrivesStartRequest request, HttpContext http, CancellationToken cancellationToken) =>
+        (await ChangeAsync(http, request.Id, broker.Redrives.StartAsync, cancellationToken)).TryGet(out V1.Redrive? redrive, out Error error) ? new V1.RedrivesStartResponse { Redrive = redrive } : error;
 
-    public async ValueTask<Result<V1.RedrivesPauseResponse>> PauseAsync(HttpContext http, long id, CancellationToken cancellationToken) =>
-        (await ChangeAsync(http, id, broker.Redrives.PauseAsync, cancellationToken)).TryGet(out V1.Redrive? redrive, out Error error) ? new V1.RedrivesPauseResponse { Redrive = redrive } : error;
+    public async ValueTask<Result<V1.RedrivesPauseResponse>> PauseAsync(V1.RedrivesPauseRequest request, HttpContext http, CancellationToken cancellationToken) =>
+        (await ChangeAsync(http, request.Id, broker.Redrives.PauseAsync, cancellationToken)).TryGet(out V1.Redrive? redrive, out Error error) ? new V1.RedrivesPauseResponse { Redrive = redrive } : error;
 
-    public async ValueTask<Result<V1.RedrivesCancelResponse>> CancelAsync(HttpContext http, long id, CancellationToken cancellationToken) =>
-        (await ChangeAsync(http, id, broker.Redrives.CancelAsync, cancellationToken)).TryGet(out V1.Redrive? redrive, out Error error) ? new V1.RedrivesCancelResponse { Redrive = redrive } : error;
+    public async ValueTask<Result<V1.RedrivesCancelResponse>> CancelAsync(V1.RedrivesCancelRequest request, HttpContext http, CancellationToken cancellationToken) =>
+        (await ChangeAsync(http, request.Id, broker.Redrives.CancelAsync, cancellationToken)).TryGet(out V1.Redrive? redrive, out Error error) ? new V1.RedrivesCancelResponse { Redrive = redrive } : error;
 
-    public async ValueTask<Result<V1.RedrivesGetResponse>> GetAsync(HttpContext http, long id, CancellationToken cancellationToken) =>
-        (await FindAsync(http, id, cancellationToken)).TryGet(out Redrive? redrive, out Error error) ? new V1.RedrivesGetResponse { Redrive = ToWire(redrive) } : error;
+    public async ValueTask<Result<V1.RedrivesGetResponse>> GetAsync(V1.RedrivesGetRequest request, HttpContext http, CancellationToken cancellationToken) =>
+        (await FindAsync(http, request.Id, cancellationToken)).TryGet(out Redrive? redrive, out Error error) ? new V1.RedrivesGetResponse { Redrive = ToWire(redrive) } : error;
 
     /// <summary>Those that the caller may not see are taken out of the answer on its way.</summary>
     public V1.RedrivesListResponse List() => new() { Redrives = { broker.Redrives.List().Select(ToWire) } };

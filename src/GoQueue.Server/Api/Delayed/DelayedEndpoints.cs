@@ -4,19 +4,16 @@ using GoQueue.Broker.Delayed;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Topics;
-using GoQueue.Server.Api.Publishing;
 using GoQueue.Server.Api.Publishing.Rest;
 using GoQueue.Server.Api.Reading.Rest;
+using GoQueue.Server.Protocols.Grpc;
 using GoQueue.Server.Protocols.Rest;
-using GoQueue.Server.Protocols.Routing;
-using GoQueue.Server.Runtime;
-using GoQueue.Server.Security;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Delayed;
 
-/// <summary>Delayed messages that wait: list, get, cancel, move.</summary>
-internal sealed class DelayedEndpoints(RestContext rest, BrokerPorts broker)
+/// <summary>The REST adapters of the calls for delayed messages.</summary>
+internal sealed class DelayedEndpoints(RestContext rest, DelayedService delayed)
 {
     public const int DefaultLimit = 100;
     public const int MaxLimit = 10_000;
@@ -30,28 +27,20 @@ internal sealed class DelayedEndpoints(RestContext rest, BrokerPorts broker)
         QueryReader query = new(context.Request.Query, Known);
         int limit = query.Number("limit", DefaultLimit, 0, MaxLimit);
         int partition = query.Number("partition", -1, 0, PartitionLayout.MaxPartitions - 1);
-        (long after, long last) = (query.Whole("afterMs", 0), query.Whole("afterOffset", 0));
-        if (query.Error is { } wrong || !rest.TopicOf(context).TryGet(out TopicImage? topic, out wrong))
+        V1.DelayedListRequest request = new()
         {
-            await Problem.WriteAsync(context, wrong);
-            return;
+            Topic = (string)context.Request.RouteValues["topic"]!,
+            MaxMessages = limit,
+            AfterMs = query.Whole("afterMs", 0),
+            AfterOffset = query.Whole("afterOffset", 0),
+        };
+        if (partition >= 0)
+        {
+            request.Partition = partition;
         }
 
-        if (partition >= topic.Partitions.Count)
-        {
-            await Problem.WriteAsync(context, PartitionLookup.Unknown(topic, partition));
-            return;
-        }
-
-        Result<WaitingMessages> found = partition < 0
-            ? await broker.Delayed.ListAsync(topic, limit, context.RequestAborted)
-            : await broker.Delayed.ListAsync(new TopicPartition(topic.Id, new PartitionIndex(partition)), new UnixMillis(after), new Offset(last), limit, context.RequestAborted);
-        if (!found.TryGet(out WaitingMessages? waiting, out Error refused))
-        {
-            await Problem.WriteAsync(context, refused);
-            return;
-        }
-
+        query.Error?.OrRefuse();
+        WaitingMessages waiting = (await delayed.ListPendingAsync(request, context.RequestAborted)).OrRefuse();
         await JsonReply.SendAsync(context, StatusCodes.Status200OK, waiting, static (json, in answer) =>
         {
             json.WriteStartObject();
@@ -69,78 +58,43 @@ internal sealed class DelayedEndpoints(RestContext rest, BrokerPorts broker)
 
     public async Task GetAsync(HttpContext context)
     {
-        await ((await LookAsync(context)).TryGet(out WaitingMessage message, out Error refused)
-            ? JsonReply.SendAsync(context, StatusCodes.Status200OK, message, static (json, in answer) => Write(json, answer))
-            : Problem.WriteAsync(context, refused));
+        V1.DelayedGetRequest request = new();
+        (request.Topic, request.ScheduleKey, request.Partition, request.Offset) = MessageOf(context);
+        WaitingMessage message = (await delayed.FindAsync(request, context.RequestAborted)).OrRefuse();
+        await JsonReply.SendAsync(context, StatusCodes.Status200OK, message, static (json, in answer) => Write(json, answer));
     }
 
-    public async Task CancelAsync(HttpContext context)
-    {
-        if (!rest.TopicOf(context).TryGet(out TopicImage? topic, out Error unknown))
-        {
-            await Problem.WriteAsync(context, unknown);
-            return;
-        }
+    public static Result<V1.DelayedMoveRequest> ReadMove(MoveDelayedBody body) =>
+        DeliveryTimes.WhyNotInstant(body.DeliverAt, out UnixMillis deliverAt) is { } invalid
+            ? new Error(ErrorCode.InvalidArgument, $"deliverAt {invalid}")
+            : new V1.DelayedMoveRequest { DeliverAtMs = deliverAt.Value };
 
-        await PlannedCall.AnswerAsync(
-            context,
-            new V1.DelayedCancelRequest(),
-            (choice, gone) => DelayedChanges.CancelAsync(choice, topic, () => LookAsync(context), () => ChangeAsync(context, (partition, offset) => broker.Delayed.By(context.Caller(), choice).CancelAsync(partition, offset, gone))));
+    public Error? ReadPath(V1.DelayedMoveRequest request, HttpContext context)
+    {
+        (request.Topic, request.ScheduleKey, request.Partition, request.Offset) = MessageOf(context);
+        return null;
     }
 
-    public async Task MoveAsync(HttpContext context)
+    public Error? ReadPath(V1.DelayedCancelRequest request, HttpContext context)
     {
-        if (await rest.ReadAsync(context, DelayedJson.Strict.MoveDelayedBody) is not { } body)
-        {
-            return;
-        }
-
-        if (DeliveryTimes.WhyNotInstant(body.DeliverAt, out UnixMillis deliverAt) is { } wrong)
-        {
-            await Problem.WriteAsync(context, ErrorCode.InvalidArgument, $"deliverAt {wrong}");
-            return;
-        }
-
-        if (!rest.TopicOf(context).TryGet(out TopicImage? topic, out Error unknown))
-        {
-            await Problem.WriteAsync(context, unknown);
-            return;
-        }
-
-        await PlannedCall.AnswerAsync(
-            context,
-            new V1.DelayedMoveRequest(),
-            (choice, gone) => DelayedChanges.MoveAsync(choice, topic, deliverAt, broker.Delayed.Now, () => LookAsync(context), () => ChangeAsync(context, (partition, offset) => broker.Delayed.By(context.Caller(), choice).MoveAsync(partition, offset, deliverAt, gone))));
+        (request.Topic, request.ScheduleKey, request.Partition, request.Offset) = MessageOf(context);
+        return null;
     }
 
-    private async ValueTask<Error> ChangeAsync(HttpContext context, Func<TopicPartition, Offset, ValueTask<Error>> change)
+    /// <summary>The message that the path names, either by schedule key or by partition and offset.</summary>
+    private (string Topic, string ScheduleKey, int Partition, long Offset) MessageOf(HttpContext context)
     {
-        if (!context.Request.RouteValues.TryGetValue(KeyParameter, out object? key))
+        RouteValueDictionary path = context.Request.RouteValues;
+        if (path[KeyParameter] is string key)
         {
-            return MessageOf(context).TryGet(out (TopicPartition Partition, Offset Offset) named, out Error wrong) ? await change(named.Partition, named.Offset) : wrong;
+            return (rest.TopicOf(context).OrRefuse().Name, key, 0, 0);
         }
 
-        return rest.TopicOf(context).TryGet(out TopicImage? topic, out Error unknown) ? await broker.Delayed.ChangeAsync(topic, (string)key!, change, context.RequestAborted) : unknown;
-    }
-
-    private async ValueTask<Result<WaitingMessage>> LookAsync(HttpContext context) => context.Request.RouteValues.ContainsKey(KeyParameter) ? await FindAsync(context)
-        : MessageOf(context).TryGet(out (TopicPartition Partition, Offset Offset) named, out Error refused) ? await broker.Delayed.GetAsync(named.Partition, named.Offset, context.RequestAborted)
-        : refused;
-
-    private async ValueTask<Result<WaitingMessage>> FindAsync(HttpContext context) => rest.TopicOf(context).TryGet(out TopicImage? topic, out Error unknown)
-        ? await broker.Delayed.FindAsync(topic, (string)context.Request.RouteValues[KeyParameter]!, context.RequestAborted)
-        : unknown;
-
-    private Result<(TopicPartition Partition, Offset Offset)> MessageOf(HttpContext context)
-    {
-        if (!rest.PartitionOf(context).TryGet(out (TopicImage, TopicPartition Partition) found, out Error error))
-        {
-            return error;
-        }
-
-        return long.TryParse((string)context.Request.RouteValues["offset"]!, NumberStyles.None, CultureInfo.InvariantCulture, out long offset) && offset < long.MaxValue / 4
-            ? (found.Partition, new Offset(offset))
-            : new Error(ErrorCode.InvalidArgument, "the offset in the path must be an integer of 0 or more");
+        (TopicImage topic, TopicPartition partition) = rest.PartitionOf(context).OrRefuse();
+        return long.TryParse((string)path["offset"]!, NumberStyles.None, CultureInfo.InvariantCulture, out long offset)
+            && offset < long.MaxValue / 4
+            ? (topic.Name, string.Empty, partition.Partition.Value, offset)
+            : throw Refusal.Of(ErrorCode.InvalidArgument, "the offset in the path must be an integer of 0 or more");
     }
 
     /// <summary>As it will be read, but for its offset and timestamp, which it gets then.</summary>

@@ -5,7 +5,6 @@ using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;
-using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 using GoQueue.Server.Api.Publishing;
@@ -17,19 +16,16 @@ using GoQueue.Server.Protocols.Routing;
 using GoQueue.Server.Runtime;
 using GoQueue.Server.Security;
 using GoQueue.Server.Security.Tenants;
-using Grpc.Core;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Delayed;
 
-/// <summary><c>goqueue.v1.Delayed</c> over gRPC. Each call translates and asks the broker.</summary>
-internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, GrpcLimits limits, TimeProvider time, TransactionLookup transactions, QuotaGate quotas) : V1.Delayed.DelayedBase
+/// <summary>The handlers of the calls for delayed messages.</summary>
+internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, GrpcLimits limits, TimeProvider time, TransactionLookup transactions, QuotaGate quotas)
 {
     private const int MaxListed = 10_000;
 
-    [Needs(AccessActions.Publish, ResourceKind.Topic)]
-    [Needs(AccessActions.Publish, ResourceKind.Transaction, "transaction.transactionalId")]
-    public override async Task<V1.DelayedPublishResponse> Publish(V1.DelayedPublishRequest request, ServerCallContext context)
+    public async ValueTask<Result<V1.DelayedPublishResponse>> PublishAsync(V1.DelayedPublishRequest request, HttpContext http, CancellationToken cancellationToken)
     {
         if (request.Messages.Count is 0 || request.Messages.Count > limits.MaxPublishMessages)
         {
@@ -37,7 +33,7 @@ internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, G
         }
 
         TopicImage topic = broker.Describe(request.Topic).OrRefuse();
-        if (quotas.IsOn && await quotas.EnterAsync(context.GetHttpContext(), QuotaResource.PublishRate, request.CalculateSize()) is { } exceeded)
+        if (quotas.IsOn && await quotas.EnterAsync(http, QuotaResource.PublishRate, request.CalculateSize()) is { } exceeded)
         {
             throw Refusal.Of(exceeded);
         }
@@ -87,7 +83,7 @@ internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, G
 
         request.Messages.Clear(); // several objects each, which would be moved by every collection while the disk is waited for
 
-        IDelayedRequests delayed = (await InAsync(request.Transaction, context)).By(context.GetHttpContext().Caller());
+        IDelayedRequests delayed = (await InAsync(request.Transaction, cancellationToken)).By(http.Caller());
         V1.PublishResult[] results = new V1.PublishResult[messages.Length];
         foreach (((int partition, _), List<int> places) in together)
         {
@@ -110,83 +106,79 @@ internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, G
         return new V1.DelayedPublishResponse { Results = { results } };
     }
 
-    [Needs(AccessActions.Consume, ResourceKind.Topic)]
-    public override async Task<V1.DelayedListResponse> List(V1.DelayedListRequest request, ServerCallContext context)
+    public async ValueTask<Result<V1.DelayedListResponse>> ListAsync(V1.DelayedListRequest request, CancellationToken cancellationToken)
     {
         if (request.MaxMessages is < 0 or > MaxListed)
         {
             throw Refusal.Of(ErrorCode.InvalidArgument, $"max_messages must be 0 to {MaxListed}");
         }
 
-        WaitingMessages waiting;
-        if (request.HasPartition)
-        {
-            TopicPartition partition = PartitionLookup.Find(broker, request.Topic, request.Partition).OrRefuse().Partition;
-            waiting = (await broker.Delayed.ListAsync(partition, new UnixMillis(request.AfterMs), new Offset(request.AfterOffset), request.MaxMessages, context.CancellationToken)).OrRefuse();
-        }
-        else
-        {
-            waiting = (await broker.Delayed.ListAsync(broker.Describe(request.Topic).OrRefuse(), request.MaxMessages, context.CancellationToken)).OrRefuse();
-        }
-
+        WaitingMessages waiting = (await ListPendingAsync(request, cancellationToken)).OrRefuse();
         return new V1.DelayedListResponse { Messages = { waiting.Messages.Select(static message => ToWire(message)) }, Count = waiting.Count };
     }
 
-    [Needs(AccessActions.Describe, ResourceKind.Topic)]
-    public override async Task<V1.DelayedDescribeResponse> Describe(V1.DelayedDescribeRequest request, ServerCallContext context)
+    /// <summary>The messages as stored batches, which each protocol encodes in its own way.</summary>
+    public async ValueTask<Result<WaitingMessages>> ListPendingAsync(V1.DelayedListRequest request, CancellationToken cancellationToken) =>
+        request.HasPartition
+            ? await broker.Delayed.ListAsync(
+                PartitionOf(request.Topic, request.Partition),
+                new UnixMillis(request.AfterMs),
+                new Offset(request.AfterOffset),
+                request.MaxMessages,
+                cancellationToken)
+            : await broker.Delayed.ListAsync(broker.Describe(request.Topic).OrRefuse(), request.MaxMessages, cancellationToken);
+
+    /// <summary>The message as a stored batch.</summary>
+    public ValueTask<Result<WaitingMessage>> FindAsync(V1.DelayedGetRequest request, CancellationToken cancellationToken) =>
+        FindAsync(broker.Describe(request.Topic).OrRefuse(), request.ScheduleKey, request.Partition, request.Offset, cancellationToken);
+
+    public async ValueTask<Result<V1.DelayedDescribeResponse>> DescribeAsync(V1.DelayedDescribeRequest request, CancellationToken cancellationToken)
     {
-        DelayFigures figures = (await broker.Delayed.DescribeAsync(broker.Describe(request.Topic).OrRefuse(), context.CancellationToken)).OrRefuse();
+        DelayFigures figures = (await broker.Delayed.DescribeAsync(broker.Describe(request.Topic).OrRefuse(), cancellationToken)).OrRefuse();
         return new V1.DelayedDescribeResponse
         {
             Pending = figures.Pending, Delivered = figures.Delivered, LatenessP50Ms = figures.P50Millis, LatenessP99Ms = figures.P99Millis, LatenessMaxMs = figures.MaxMillis,
         };
     }
 
-    [Needs(AccessActions.Consume, ResourceKind.Topic)]
-    public override async Task<V1.DelayedGetResponse> Get(V1.DelayedGetRequest request, ServerCallContext context) => new()
+    public async ValueTask<Result<V1.DelayedGetResponse>> GetAsync(V1.DelayedGetRequest request, CancellationToken cancellationToken) => new V1.DelayedGetResponse
     {
-        Message = ToWire((await FindAsync(broker.Describe(request.Topic).OrRefuse(), request.ScheduleKey, request.Partition, request.Offset, context)).OrRefuse()),
+        Message = ToWire((await FindAsync(request, cancellationToken)).OrRefuse()),
     };
 
-    [Audited(isFrequent: true)]
-    [Needs(AccessActions.Publish, ResourceKind.Topic)]
-    [Needs(AccessActions.Publish, ResourceKind.Transaction, "transaction.transactionalId")]
-    public override async Task<V1.DelayedCancelResponse> Cancel(V1.DelayedCancelRequest request, ServerCallContext context)
+    public async ValueTask<Result<V1.DelayedCancelResponse>> CancelAsync(V1.DelayedCancelRequest request, HttpContext http, CancellationToken cancellationToken)
     {
-        IDelayedRequests delayed = (await InAsync(request.Transaction, context)).By(context.GetHttpContext().Caller(), request);
+        IDelayedRequests delayed = (await InAsync(request.Transaction, cancellationToken)).By(http.Caller(), request);
         TopicImage topic = broker.Describe(request.Topic).OrRefuse();
         return await DelayedChanges.CancelAsync(
             request,
             topic,
-            () => FindAsync(topic, request.ScheduleKey, request.Partition, request.Offset, context),
-            () => ChangeAsync(topic, request.ScheduleKey, request.Partition, request.Offset, (partition, offset) => delayed.CancelAsync(partition, offset, context.CancellationToken), context)).AnswerAsync();
+            () => FindAsync(topic, request.ScheduleKey, request.Partition, request.Offset, cancellationToken),
+            () => ChangeAsync(topic, request.ScheduleKey, request.Partition, request.Offset, (partition, offset) => delayed.CancelAsync(partition, offset, cancellationToken), cancellationToken));
     }
 
-    [Audited(isFrequent: true)]
-    [Needs(AccessActions.Publish, ResourceKind.Topic)]
-    [Needs(AccessActions.Publish, ResourceKind.Transaction, "transaction.transactionalId")]
-    public override async Task<V1.DelayedMoveResponse> Move(V1.DelayedMoveRequest request, ServerCallContext context)
+    public async ValueTask<Result<V1.DelayedMoveResponse>> MoveAsync(V1.DelayedMoveRequest request, HttpContext http, CancellationToken cancellationToken)
     {
         UnixMillis deliverAt = InRange(request.DeliverAtMs);
-        IDelayedRequests delayed = (await InAsync(request.Transaction, context)).By(context.GetHttpContext().Caller(), request);
+        IDelayedRequests delayed = (await InAsync(request.Transaction, cancellationToken)).By(http.Caller(), request);
         TopicImage topic = broker.Describe(request.Topic).OrRefuse();
         return await DelayedChanges.MoveAsync(
             request,
             topic,
             deliverAt,
             broker.Delayed.Now,
-            () => FindAsync(topic, request.ScheduleKey, request.Partition, request.Offset, context),
-            () => ChangeAsync(topic, request.ScheduleKey, request.Partition, request.Offset, (partition, offset) => delayed.MoveAsync(partition, offset, deliverAt, context.CancellationToken), context)).AnswerAsync();
+            () => FindAsync(topic, request.ScheduleKey, request.Partition, request.Offset, cancellationToken),
+            () => ChangeAsync(topic, request.ScheduleKey, request.Partition, request.Offset, (partition, offset) => delayed.MoveAsync(partition, offset, deliverAt, cancellationToken), cancellationToken));
     }
 
-    private async ValueTask<IDelayedRequests> InAsync(V1.Transaction? named, ServerCallContext context) =>
-        await transactions.EnterAsync(named, context.CancellationToken) is { } transaction ? broker.Delayed.In(transaction) : broker.Delayed;
+    private async ValueTask<IDelayedRequests> InAsync(V1.Transaction? named, CancellationToken cancellationToken) =>
+        await transactions.EnterAsync(named, cancellationToken) is { } transaction ? broker.Delayed.In(transaction) : broker.Delayed;
 
-    private ValueTask<Result<WaitingMessage>> FindAsync(TopicImage topic, string scheduleKey, int partition, long offset, ServerCallContext context) => scheduleKey.Length > 0
-        ? broker.Delayed.FindAsync(topic, scheduleKey, context.CancellationToken) : broker.Delayed.GetAsync(PartitionOf(topic.Name, partition), OffsetOf(offset), context.CancellationToken);
+    private ValueTask<Result<WaitingMessage>> FindAsync(TopicImage topic, string scheduleKey, int partition, long offset, CancellationToken cancellationToken) => scheduleKey.Length > 0
+        ? broker.Delayed.FindAsync(topic, scheduleKey, cancellationToken) : broker.Delayed.GetAsync(PartitionOf(topic.Name, partition), OffsetOf(offset), cancellationToken);
 
-    private ValueTask<Error> ChangeAsync(TopicImage topic, string scheduleKey, int partition, long offset, Func<TopicPartition, Offset, ValueTask<Error>> change, ServerCallContext context) =>
-        scheduleKey.Length > 0 ? broker.Delayed.ChangeAsync(topic, scheduleKey, change, context.CancellationToken) : change(PartitionOf(topic.Name, partition), OffsetOf(offset));
+    private ValueTask<Error> ChangeAsync(TopicImage topic, string scheduleKey, int partition, long offset, Func<TopicPartition, Offset, ValueTask<Error>> change, CancellationToken cancellationToken) =>
+        scheduleKey.Length > 0 ? broker.Delayed.ChangeAsync(topic, scheduleKey, change, cancellationToken) : change(PartitionOf(topic.Name, partition), OffsetOf(offset));
 
     private static UnixMillis DueAt(V1.DelayedMessage message, UnixMillis now)
     {

@@ -13,7 +13,7 @@ namespace GoQueue.Server.Api.Groups;
 /// <summary>Deleting groups, for REST and gRPC alike, and a look at the places that would be forgotten. Codes: InvalidGroupName, UnknownGroup, GroupNotEmpty, PreconditionFailed, MetadataUnavailable.</summary>
 internal sealed class GroupDeletion(BrokerPorts broker, AccessGate access)
 {
-    public async ValueTask<Result<V1.GroupsDeleteResponse>> DeleteAsync(HttpContext http, V1.GroupsDeleteRequest request, CancellationToken cancellationToken) =>
+    public async ValueTask<Result<V1.GroupsDeleteResponse>> DeleteAsync(V1.GroupsDeleteRequest request, HttpContext http, CancellationToken cancellationToken) =>
         (await ActPlans.RunAsync(request, () => LookAsync(http, request.Group, cancellationToken), () => broker.Groups.DeleteAsync(request.Group, cancellationToken))).TryGet(out V1.Plan? plan, out Error error)
             ? new V1.GroupsDeleteResponse { Plan = plan } : error;
 

@@ -1,9 +1,7 @@
 using Google.Protobuf.Collections;
 using GoQueue.Broker.Groups;
 using GoQueue.Core;
-using GoQueue.Metadata.Access;
 using GoQueue.Server.Protocols.Grpc;
-using GoQueue.Server.Security;
 using Grpc.Core;
 using V1 = GoQueue.Contracts.V1;
 
@@ -15,10 +13,7 @@ internal sealed partial class GroupService
     private const int DefaultMessages = 500;
     private const int DefaultBytes = 1 << 20;
 
-    [EndsWithTheNode]
-    [Needs(AccessActions.Consume, ResourceKind.Group)]
-    [Needs(AccessActions.Consume, ResourceKind.Topic, "topics")]
-    public override async Task<V1.GroupsPollResponse> Poll(V1.GroupsPollRequest request, ServerCallContext context)
+    public async ValueTask<Result<V1.GroupsPollResponse>> PollAsync(V1.GroupsPollRequest request, HttpContext http, CancellationToken cancellationToken)
     {
         ReceivedDeliveries? received = null;
         if (request.HasReceived && !ReceivedDeliveries.TryParse(request.Received, out received))
@@ -38,52 +33,45 @@ internal sealed partial class GroupService
             Order = OrderOf(request.Order),
             IsResumed = request.Resume,
             Received = received,
-            Consumer = request.Consumer.Length > 0 ? request.Consumer : GroupMapping.HostOf(context.GetHttpContext()),
+            Consumer = request.Consumer.Length > 0 ? request.Consumer : GroupMapping.HostOf(http),
             Member = request.HasMember ? new MemberIdentity(request.Member, request.Epoch) : null,
         };
-        PollResult polled = (await leasing.PollAsync(context.GetHttpContext(), poll, context.CancellationToken)).OrRefuse();
-        context.GetHttpContext().Response.RegisterForDispose(polled); // the answer refers to its buffers, and is sent after this
+        PollResult polled = (await leasing.PollAsync(http, poll, cancellationToken)).OrRefuse();
+        http.Response.RegisterForDispose(polled); // the answer refers to its buffers, and is sent after this
         return request.Format == V1.SubscribeFormat.Batches ? LeasedAnswer.AsBatches(polled) : LeasedAnswer.AsMessages(polled);
     }
 
-    [Needs(AccessActions.Consume, ResourceKind.Group)]
-    [Needs(AccessActions.Publish, ResourceKind.Transaction, "transaction.transactionalId")]
-    public override async Task<V1.GroupsAckResponse> Ack(V1.GroupsAckRequest request, ServerCallContext context)
+    public async ValueTask<Result<V1.GroupsAckResponse>> AckAsync(V1.GroupsAckRequest request, HttpContext http, CancellationToken cancellationToken)
     {
         SettleRequest settle = new(request.Group, Settlement.Acknowledge, Receipts(request.Receipts, request.Leases));
-        return new V1.GroupsAckResponse { Results = { await SettleAsync(settle, context, request.Transaction) } };
+        return new V1.GroupsAckResponse { Results = { await SettleAsync(settle, request.Transaction, http, cancellationToken) } };
     }
 
-    [Needs(AccessActions.Consume, ResourceKind.Group)]
-    [Needs(AccessActions.Publish, ResourceKind.Transaction, "transaction.transactionalId")]
-    public override async Task<V1.GroupsNackResponse> Nack(V1.GroupsNackRequest request, ServerCallContext context)
+    public async ValueTask<Result<V1.GroupsNackResponse>> NackAsync(V1.GroupsNackRequest request, HttpContext http, CancellationToken cancellationToken)
     {
         TimeSpan? delay = leasing.RestOf(request.HasDelayMs ? request.DelayMs : null, request.HasDeliverAtMs ? new UnixMillis(request.DeliverAtMs) : null).OrRefuse();
         SettleRequest settle = new(request.Group, Settlement.Return, Receipts(request.Receipts, request.Leases), delay, request.HasReason ? request.Reason : null);
-        return new V1.GroupsNackResponse { Results = { await SettleAsync(settle, context, request.Transaction) } };
+        return new V1.GroupsNackResponse { Results = { await SettleAsync(settle, request.Transaction, http, cancellationToken) } };
     }
 
-    [Needs(AccessActions.Consume, ResourceKind.Group)]
-    [Needs(AccessActions.Publish, ResourceKind.Transaction, "transaction.transactionalId")]
-    public override async Task<V1.GroupsRejectResponse> Reject(V1.GroupsRejectRequest request, ServerCallContext context)
+    public async ValueTask<Result<V1.GroupsRejectResponse>> RejectAsync(V1.GroupsRejectRequest request, HttpContext http, CancellationToken cancellationToken)
     {
         SettleRequest settle = new(request.Group, Settlement.Reject, Receipts(request.Receipts, request.Leases), Reason: request.HasReason ? request.Reason : null);
-        return new V1.GroupsRejectResponse { Results = { await SettleAsync(settle, context, request.Transaction) } };
+        return new V1.GroupsRejectResponse { Results = { await SettleAsync(settle, request.Transaction, http, cancellationToken) } };
     }
 
-    [Needs(AccessActions.Consume, ResourceKind.Group)]
-    public override async Task<V1.GroupsSetVisibilityResponse> SetVisibility(V1.GroupsSetVisibilityRequest request, ServerCallContext context)
+    public async ValueTask<Result<V1.GroupsSetVisibilityResponse>> SetVisibilityAsync(V1.GroupsSetVisibilityRequest request, HttpContext http, CancellationToken cancellationToken)
     {
         SettleRequest settle = new(request.Group, Settlement.Extend, Receipts(request.Receipts, request.Leases), TimeSpan.FromMilliseconds(request.VisibilityMs));
-        return new V1.GroupsSetVisibilityResponse { Results = { await SettleAsync(settle, context) } };
+        return new V1.GroupsSetVisibilityResponse { Results = { await SettleAsync(settle, transaction: null, http, cancellationToken) } };
     }
 
     /// <exception cref="RpcException">The request as a whole is refused, or everything for one and the same reason.</exception>
-    private async Task<IEnumerable<V1.SettleResult>> SettleAsync(SettleRequest request, ServerCallContext context, V1.Transaction? transaction = null)
+    private async Task<IEnumerable<V1.SettleResult>> SettleAsync(SettleRequest request, V1.Transaction? transaction, HttpContext http, CancellationToken cancellationToken)
     {
-        request = request with { Transaction = await transactions.EnterAsync(transaction, context.CancellationToken) };
+        request = request with { Transaction = await transactions.EnterAsync(transaction, cancellationToken) };
         IReadOnlyList<SettleOutcome> outcomes =
-            (await leasing.SettleAsync(context.GetHttpContext(), request, context.CancellationToken)).OrRefuse();
+            (await leasing.SettleAsync(http, request, cancellationToken)).OrRefuse();
         Error first = outcomes[0].Error;
         if (first.Code != ErrorCode.None && outcomes.All(outcome => outcome.Error.Code == first.Code))
         {

@@ -8,17 +8,14 @@ using GoQueue.Server.Protocols.Grpc;
 using GoQueue.Server.Protocols.Rest;
 using GoQueue.Server.Runtime;
 using GoQueue.Server.Security;
-using Grpc.Core;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Groups;
 
-/// <summary><c>goqueue.v1.Groups</c> over gRPC: members, positions and administration. Each call translates and asks the broker once.</summary>
-internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing leasing, GroupMapping mapping, GroupDeletion deletion, TransactionLookup transactions, AccessGate access) : V1.Groups.GroupsBase
+/// <summary>The handlers of the group calls: membership, offsets and administration.</summary>
+internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing leasing, GroupMapping mapping, TransactionLookup transactions, AccessGate access)
 {
-    [Needs(AccessActions.Consume, ResourceKind.Group)]
-    [Needs(AccessActions.Consume, ResourceKind.Topic, "topics")]
-    public override async Task<V1.GroupsJoinResponse> Join(V1.GroupsJoinRequest request, ServerCallContext context)
+    public async ValueTask<Result<V1.GroupsJoinResponse>> JoinAsync(V1.GroupsJoinRequest request, HttpContext http, CancellationToken cancellationToken)
     {
         JoinRequest join = new(
             request.Group,
@@ -26,9 +23,9 @@ internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing le
             GroupMapping.FromWire(request.Type),
             request.HasSessionTimeoutMs ? TimeSpan.FromMilliseconds(request.SessionTimeoutMs) : null,
             request.HasInstanceId ? request.InstanceId : null,
-            GroupMapping.HostOf(context.GetHttpContext()))
+            GroupMapping.HostOf(http))
         {
-            Client = request.Client.Length > 0 ? request.Client : context.GetHttpContext().Request.Headers.UserAgent.ToString(),
+            Client = request.Client.Length > 0 ? request.Client : http.Request.Headers.UserAgent.ToString(),
             JoinId = request.HasJoinId ? request.JoinId : null,
             Assignor = request.Assignor switch
             {
@@ -40,53 +37,38 @@ internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing le
             Start = StartOf(request.Start),
             Order = OrderOf(request.Order),
         };
-        return mapping.ToWire((await broker.Groups.JoinAsync(join, context.CancellationToken)).OrRefuse());
+        return mapping.ToWire((await broker.Groups.JoinAsync(join, cancellationToken)).OrRefuse());
     }
 
-    [Needs(AccessActions.Consume, ResourceKind.Group)]
-    public override async Task<V1.GroupsHeartbeatResponse> Heartbeat(V1.GroupsHeartbeatRequest request, ServerCallContext context)
+    public async ValueTask<Result<V1.GroupsHeartbeatResponse>> HeartbeatAsync(V1.GroupsHeartbeatRequest request, HttpContext http, CancellationToken cancellationToken)
     {
         IReadOnlyList<TopicPartition>? owned = request.Owned is null ? null : mapping.Existing(request.Owned.Partitions.Select(static one => (one.Topic, one.Partition)));
         HeartbeatRequest heartbeat = new(request.Group, request.Member, request.Epoch, owned) { MaxWait = TimeSpan.FromMilliseconds(request.WaitMs) };
-        Result<HeartbeatResult> assignment = await broker.Groups.HeartbeatAsync(heartbeat, context.CancellationToken);
-        return access.RefuseAfterWait(context.GetHttpContext(), AccessActions.Consume, ResourceKind.Group, request.Group) is { } denied
+        Result<HeartbeatResult> assignment = await broker.Groups.HeartbeatAsync(heartbeat, cancellationToken);
+        return access.RefuseAfterWait(http, AccessActions.Consume, ResourceKind.Group, request.Group) is { } denied
             ? throw Refusal.Of(denied)
             : mapping.ToWire(assignment.OrRefuse());
     }
 
-    [Needs(AccessActions.Consume, ResourceKind.Group)]
-    public override async Task<V1.GroupsLeaveResponse> Leave(V1.GroupsLeaveRequest request, ServerCallContext context)
+    public async ValueTask<Result<V1.GroupsLeaveResponse>> LeaveAsync(V1.GroupsLeaveRequest request, CancellationToken cancellationToken)
     {
-        (await broker.Groups.LeaveAsync(request.Group, request.Member, context.CancellationToken)).OrRefuse();
+        (await broker.Groups.LeaveAsync(request.Group, request.Member, cancellationToken)).OrRefuse();
         return new V1.GroupsLeaveResponse();
     }
 
-    [Needs(AccessActions.Consume, ResourceKind.Group)]
-    [Needs(AccessActions.Consume, ResourceKind.Topic, "offsets.topic")]
-    [Needs(AccessActions.Publish, ResourceKind.Transaction, "transaction.transactionalId")]
-    public override async Task<V1.GroupsCommitResponse> Commit(V1.GroupsCommitRequest request, ServerCallContext context)
+    public async ValueTask<Result<V1.GroupsCommitResponse>> CommitAsync(V1.GroupsCommitRequest request, CancellationToken cancellationToken)
     {
         MemberIdentity? member = request.HasMember ? new MemberIdentity(request.Member, request.Epoch) : null;
         IReadOnlyList<CommittedPosition> positions = mapping.Positions(request.Offsets.Select(static one => (one.Topic, (string?)one.TopicId, one.Partition, one.Offset))).OrRefuse();
-        ProducerIdentity? transaction = await transactions.EnterAsync(request.Transaction, context.CancellationToken);
-        (await broker.Groups.CommitAsync(new CommitRequest(request.Group, member, positions) { Transaction = transaction, Type = GroupMapping.FromWire(request.Type) }, context.CancellationToken)).OrRefuse();
+        ProducerIdentity? transaction = await transactions.EnterAsync(request.Transaction, cancellationToken);
+        (await broker.Groups.CommitAsync(new CommitRequest(request.Group, member, positions) { Transaction = transaction, Type = GroupMapping.FromWire(request.Type) }, cancellationToken)).OrRefuse();
         return new V1.GroupsCommitResponse();
     }
 
-    [NeedsNoRight]
-    public override async Task<V1.GroupsListResponse> List(V1.GroupsListRequest request, ServerCallContext context)
-    {
-        NamePage page = NamePage.Of(request.Search, request.HasPageSize ? request.PageSize : null, request.PageToken).OrRefuse();
-        return GroupMapping.ToWire(context.GetHttpContext(), access, page, (await broker.Groups.ListAsync(context.CancellationToken)).OrRefuse());
-    }
+    public async ValueTask<Result<V1.GroupsDescribeResponse>> DescribeAsync(V1.GroupsDescribeRequest request, CancellationToken cancellationToken) =>
+        mapping.ToWire((await broker.Groups.DescribeAsync(request.Group, cancellationToken)).OrRefuse());
 
-    [Needs(AccessActions.Describe, ResourceKind.Group)]
-    public override async Task<V1.GroupsDescribeResponse> Describe(V1.GroupsDescribeRequest request, ServerCallContext context) =>
-        mapping.ToWire((await broker.Groups.DescribeAsync(request.Group, context.CancellationToken)).OrRefuse());
-
-    [Needs(AccessActions.Describe, ResourceKind.Group)]
-    [Needs(AccessActions.Describe, ResourceKind.Topic)]
-    public override async Task<V1.GroupsDescribeMessageResponse> DescribeMessage(V1.GroupsDescribeMessageRequest request, ServerCallContext context)
+    public async ValueTask<Result<V1.GroupsDescribeMessageResponse>> DescribeMessageAsync(V1.GroupsDescribeMessageRequest request, CancellationToken cancellationToken)
     {
         if (request.Offset is < 0 or >= long.MaxValue / 4)
         {
@@ -95,8 +77,8 @@ internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing le
 
         Offset offset = new(request.Offset);
         TopicPartition partition = mapping.Find(request.Topic, request.Partition).OrRefuse();
-        V1.GroupsDescribeMessageResponse answer = GroupMapping.ToWire((await broker.Groups.DescribeMessagesAsync(request.Group, partition, offset, offset.Next, context.CancellationToken)).OrRefuse(), offset);
-        if (answer.State == V1.GroupMessageState.Done && (await broker.Traces.FindSkipsAsync(partition, offset, context.CancellationToken)).FirstOrDefault(skip => skip.Group == request.Group) is { } reset)
+        V1.GroupsDescribeMessageResponse answer = GroupMapping.ToWire((await broker.Groups.DescribeMessagesAsync(request.Group, partition, offset, offset.Next, cancellationToken)).OrRefuse(), offset);
+        if (answer.State == V1.GroupMessageState.Done && (await broker.Traces.FindSkipsAsync(partition, offset, cancellationToken)).FirstOrDefault(skip => skip.Group == request.Group) is { } reset)
         {
             (answer.SkippedAtMs, answer.SkippedBy) = (reset.Time.Value, reset.By ?? string.Empty);
         }
@@ -104,18 +86,7 @@ internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing le
         return answer;
     }
 
-    [NeedsNoRight]
-    public override async Task<V1.GroupsPriorityStatsResponse> PriorityStats(V1.GroupsPriorityStatsRequest request, ServerCallContext context) =>
-        GroupMapping.ToWire((await PriorityStatistics.ReadAsync(
-            broker, access, context.GetHttpContext(), request.HasTopic ? request.Topic : null, request.HasGroup ? request.Group : null))
-            .OrRefuse());
-
-    [Needs(AccessActions.Delete, ResourceKind.Group)]
-    public override Task<V1.GroupsDeleteResponse> Delete(V1.GroupsDeleteRequest request, ServerCallContext context) => deletion.DeleteAsync(context.GetHttpContext(), request, context.CancellationToken).AnswerAsync();
-
-    [Needs(AccessActions.Alter, ResourceKind.Group)]
-    [Needs(AccessActions.Describe, ResourceKind.Topic)]
-    public override async Task<V1.GroupsResetOffsetsResponse> ResetOffsets(V1.GroupsResetOffsetsRequest request, ServerCallContext context)
+    public async ValueTask<Result<V1.GroupsResetOffsetsResponse>> ResetOffsetsAsync(V1.GroupsResetOffsetsRequest request, HttpContext http, CancellationToken cancellationToken)
     {
         ResetTarget target = request.ToCase switch
         {
@@ -130,11 +101,29 @@ internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing le
             Partition = request.HasPartition ? new PartitionIndex(request.Partition) : null,
             Planned = request.Planned.Count == 0 ? null : [.. request.Planned.Select(GroupMapping.FromWire)],
         };
-        return GroupMapping.ToWire((await GroupReset.RunAsync(broker, context.GetHttpContext(), reset, context.CancellationToken)).OrRefuse());
+        return GroupMapping.ToWire((await GroupReset.RunAsync(broker, http, reset, cancellationToken)).OrRefuse());
     }
 
-    [Needs(AccessActions.Alter, ResourceKind.Group)]
-    public override Task<V1.GroupsPauseResponse> Pause(V1.GroupsPauseRequest request, ServerCallContext context) => GroupPause.ChangeAsync(broker, request, context.CancellationToken).AnswerAsync();
+    public ValueTask<Result<V1.GroupsPauseResponse>> PauseAsync(V1.GroupsPauseRequest request, CancellationToken cancellationToken) => GroupPause.ChangeAsync(broker, request, cancellationToken);
+
+    public ValueTask<Result<V1.GroupsListResponse>> ListAsync(V1.GroupsListRequest request, HttpContext http, CancellationToken cancellationToken) =>
+        ListAsync(NamePage.Of(request.Search, request.HasPageSize ? request.PageSize : null, request.PageToken).OrRefuse(), http, cancellationToken);
+
+    public async ValueTask<Result<V1.GroupsListResponse>> ListAsync(NamePage page, HttpContext http, CancellationToken cancellationToken) =>
+        GroupMapping.ToWire(http, access, page, (await broker.Groups.ListAsync(cancellationToken)).OrRefuse());
+
+    /// <summary>Authorizes a named topic or group first, so that the error does not reveal whether it exists.</summary>
+    public async ValueTask<Result<V1.GroupsPriorityStatsResponse>> PriorityStatsAsync(
+        V1.GroupsPriorityStatsRequest request, HttpContext http, CancellationToken cancellationToken)
+    {
+        string? topic = request.HasTopic ? request.Topic : null;
+        string? group = request.HasGroup ? request.Group : null;
+        Error? denied = (topic is null ? null : access.Refuse(http, AccessActions.Describe, ResourceKind.Topic, topic))
+            ?? (group is null ? null : access.Refuse(http, AccessActions.Describe, ResourceKind.Group, group));
+        return denied is { } error
+            ? error
+            : GroupMapping.ToWire((await broker.Groups.DescribeLanesAsync(topic, group, cancellationToken)).OrRefuse());
+    }
 
     private static GroupOrder? OrderOf(V1.GroupOrder order) => order switch
     {

@@ -16,7 +16,7 @@ internal sealed class ConnectionAdmin(ServerOptions options, OpenConnections con
     private const int UsualLimit = 1000;
 
     /// <summary>Codes: InvalidArgument.</summary>
-    public Result<V1.ListConnectionsResponse> List(HttpContext http, V1.ListConnectionsRequest request)
+    public Result<V1.ListConnectionsResponse> List(V1.ListConnectionsRequest request, HttpContext http)
     {
         if (request.Limit is < 0 or > MostAtOnce)
         {

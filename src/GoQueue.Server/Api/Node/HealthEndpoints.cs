@@ -3,7 +3,6 @@ using GoQueue.Metadata.Quorum;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Configuration.Credentials;
 using GoQueue.Server.Peers.Formation;
-using GoQueue.Server.Protocols.OpenApi;
 using GoQueue.Server.Protocols.Rest;
 using GoQueue.Server.Runtime;
 using GoQueue.Server.Security.Authentication;
@@ -11,30 +10,22 @@ using GoQueue.Server.Security.Authentication;
 namespace GoQueue.Server.Api.Node;
 
 /// <summary><c>/health</c> says that the process runs, <c>/ready</c> whether it takes requests, <c>/</c> where things are.</summary>
-internal static class HealthEndpoints
+internal sealed class HealthEndpoints(
+    NodeState node,
+    Readiness readiness,
+    BrokerPorts broker,
+    NodeShortages shortages,
+    CertificateWatch certificates,
+    PeerPortGuard peerPort,
+    ServerOptions options)
 {
-    public static void MapHealth(this IEndpointRouteBuilder endpoints)
-    {
-        NodeState node = endpoints.ServiceProvider.GetRequiredService<NodeState>();
-        Readiness readiness = endpoints.ServiceProvider.GetRequiredService<Readiness>();
-        BrokerPorts broker = endpoints.ServiceProvider.GetRequiredService<BrokerPorts>();
-        NodeShortages shortages = endpoints.ServiceProvider.GetRequiredService<NodeShortages>();
-        CertificateWatch certificates = endpoints.ServiceProvider.GetRequiredService<CertificateWatch>();
-        PeerPortGuard peerPort = endpoints.ServiceProvider.GetRequiredService<PeerPortGuard>();
-        IssuerKeys? issuer = endpoints.ServiceProvider.GetService<IssuerKeys>();
-        ServerOptions options = endpoints.ServiceProvider.GetRequiredService<ServerOptions>();
-        endpoints.MapGet("/health", context =>
-                AnswerAsync(context, StatusCodes.Status200OK, HealthOf(broker, shortages, certificates, peerPort, issuer)))
-            .Documented("Liveness", "Liveness check. Returns 200 whenever the process responds, with the node's resource shortages and its view of the cluster.", "Health", new Returns(200, typeof(HealthAnswer))).AllowAnonymous();
-        endpoints.MapGet("/ready", context => ReadyAsync(context, node, readiness, shortages))
-            .Documented("Readiness", "Readiness check. Returns 200 while the node accepts requests. Returns 503 while the node recovers, joins its cluster or catches up after a start, while it is fenced or out of memory, and during shutdown.", "Health",
-                new Returns(200, typeof(HealthAnswer)), new Returns(503, typeof(HealthAnswer))).AllowAnonymous();
-        endpoints.MapGet("/", context => JsonReply.SendAsync(context, StatusCodes.Status200OK, options, static (json, in given) =>
-            System.Text.Json.JsonSerializer.Serialize(json, IndexOf(given), NodeJson.Strict.IndexAnswer)))
-            .Documented("Index", "Index of the endpoints.", "Health", new Returns(200, typeof(IndexAnswer))).AllowAnonymous();
-    }
+    public Task HealthAsync(HttpContext context) =>
+        AnswerAsync(context, StatusCodes.Status200OK, HealthOf(context.RequestServices.GetService<IssuerKeys>()));
 
-    private static Task ReadyAsync(HttpContext context, NodeState node, Readiness readiness, NodeShortages shortages)
+    public Task IndexAsync(HttpContext context) => JsonReply.SendAsync(context, StatusCodes.Status200OK, Index(), static (json, in index) =>
+        System.Text.Json.JsonSerializer.Serialize(json, index, NodeJson.Strict.IndexAnswer));
+
+    public Task ReadyAsync(HttpContext context)
     {
         IReadOnlyList<string> reasons = readiness.Reasons();
         if (reasons.Count == 0)
@@ -46,8 +37,7 @@ internal static class HealthEndpoints
         return AnswerAsync(context, StatusCodes.Status503ServiceUnavailable, new HealthAnswer { Status = status, Reasons = reasons });
     }
 
-    private static HealthAnswer HealthOf(
-        BrokerPorts broker, NodeShortages shortages, CertificateWatch certificates, PeerPortGuard peerPort, IssuerKeys? issuer)
+    private HealthAnswer HealthOf(IssuerKeys? issuer)
     {
         IReadOnlyList<string> problems = shortages.Problems();
         string[] warnings = [.. peerPort.Warnings(), .. certificates.Warnings().Append(issuer?.Warning).OfType<string>()];
@@ -57,12 +47,12 @@ internal static class HealthEndpoints
             Reasons = problems.Count == 0 ? null : problems,
             Warnings = warnings.Length == 0 ? null : warnings,
             CertificateDaysLeft = certificates.Days(),
-            Cluster = ClusterOf(broker),
+            Cluster = ClusterOf(),
         };
     }
 
     /// <summary>Null while the node takes part in no cluster. The process lives whatever it says.</summary>
-    private static ClusterHealthAnswer? ClusterOf(BrokerPorts broker)
+    private ClusterHealthAnswer? ClusterOf()
     {
         if (broker.IfOpen is not { Cluster: { } cluster, Quorum: { } quorum })
         {
@@ -91,7 +81,7 @@ internal static class HealthEndpoints
             System.Text.Json.JsonSerializer.Serialize(json, given, NodeJson.Strict.HealthAnswer));
     }
 
-    private static IndexAnswer IndexOf(ServerOptions options) => new()
+    private IndexAnswer Index() => new()
     {
         Name = "GoQueue.Raft",
         Version = Product.Version,

@@ -81,4 +81,23 @@ internal static class NodeDocs
     {
         Parameters = [new("logLines", "integer", "Maximum log lines, up to 2000. Default 2000.", "200")],
     };
+
+    public static readonly EndpointDoc Liveness = new(
+        "Liveness",
+        "Liveness check. Returns 200 whenever the process responds, with the node's resource shortages and its view of the cluster.",
+        "Health",
+        [new(200, typeof(HealthAnswer))]);
+
+    public static readonly EndpointDoc Readiness = new(
+        "Readiness",
+        "Readiness check. Returns 200 while the node accepts requests. Returns 503 while the node recovers, joins its cluster "
+            + "or catches up after a start, while it is fenced or out of memory, and during shutdown.",
+        "Health",
+        [new(200, typeof(HealthAnswer)), new(503, typeof(HealthAnswer))]);
+
+    public static readonly EndpointDoc Index = new(
+        "Index",
+        "Index of the endpoints.",
+        "Health",
+        [new(200, typeof(IndexAnswer))]);
 }

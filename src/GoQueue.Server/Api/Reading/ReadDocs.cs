@@ -1,6 +1,7 @@
 using GoQueue.Server.Api.Reading.Rest;
 using GoQueue.Server.Protocols.OpenApi;
 using static GoQueue.Server.Protocols.OpenApi.CommonDocs;
+using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Reading;
 
@@ -40,5 +41,15 @@ internal static class ReadDocs
         [new(200, typeof(OffsetsAnswer), """{"topic":"orders","partition":2,"logStartOffset":0,"highWatermark":42,"lastStableOffset":42,"offset":41}"""), Fails(400), Fails(404)])
     {
         Parameters = [new("time", "string", "Milliseconds since 1970 or RFC 3339.", "2026-01-01T00:00:00Z")],
+    };
+
+    public static readonly EndpointDoc DeleteMessages = new(
+        "Delete messages",
+        "Permanently deletes all messages before an offset of a partition, for all consumers. Pending delayed messages and "
+            + "committed offsets are kept. Returns the new log start offset. Not supported for compacted topics.",
+        "Topics",
+        [new(200, typeof(V1.DeleteMessagesResponse), """{"logStartOffset":41}"""), Fails(400), Fails(404), Fails(412), Fails(416), Fails(503)])
+    {
+        Parameters = [new("before", "string", "The first offset to keep; latest deletes all existing messages.", "41")],
     };
 }

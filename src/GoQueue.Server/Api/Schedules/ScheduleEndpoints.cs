@@ -15,11 +15,10 @@ using GoQueue.Server.Runtime;
 using GoQueue.Server.Security;
 using GoQueue.Server.Security.Tenants;
 using Microsoft.Extensions.ObjectPool;
-using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Schedules;
 
-/// <summary>Recurring schedules: create, list, get, delete, and their next times.</summary>
+/// <summary>The REST adapters of the schedule calls. They parse durations and JSON messages, and write stored batches as JSON.</summary>
 internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, ObjectPool<PublishScratch> scratches)
 {
     public const int DefaultRuns = 10;
@@ -82,9 +81,6 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
     }
 
     public async Task GetAsync(HttpContext context) => await AnswerAsync(context, TopicOf(context), await FindAsync(context), StatusCodes.Status200OK);
-
-    public Task DeleteAsync(HttpContext context) => PlannedCall.AnswerAsync(
-        context, new V1.SchedulesDeleteRequest { Topic = TopicOf(context), Name = NameOf(context) }, (request, cancellationToken) => ScheduleDeletion.DeleteAsync(broker, request, cancellationToken));
 
     public async Task NextAsync(HttpContext context)
     {

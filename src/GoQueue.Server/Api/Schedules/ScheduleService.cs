@@ -1,7 +1,6 @@
 using GoQueue.Broker.Delayed;
 using GoQueue.Core;
 using GoQueue.Core.Records;
-using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Topics;
 using GoQueue.Server.Api.Publishing.Rest;
 using GoQueue.Server.Api.Reading;
@@ -9,37 +8,33 @@ using GoQueue.Server.Protocols.Grpc;
 using GoQueue.Server.Protocols.Routing;
 using GoQueue.Server.Runtime;
 using GoQueue.Server.Security;
-using Grpc.Core;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Schedules;
 
-/// <summary><c>goqueue.v1.Schedules</c> over gRPC. Each call translates and asks the broker.</summary>
-internal sealed class ScheduleService(BrokerPorts broker, TimeProvider time) : V1.Schedules.SchedulesBase
+/// <summary>The handlers of the calls for recurring schedules.</summary>
+internal sealed class ScheduleService(BrokerPorts broker, TimeProvider time)
 {
-    [Needs(AccessActions.Publish, ResourceKind.Topic)]
-    public override async Task<V1.SchedulesCreateResponse> Create(V1.SchedulesCreateRequest request, ServerCallContext context)
+    public async ValueTask<Result<V1.SchedulesCreateResponse>> CreateAsync(V1.SchedulesCreateRequest request, HttpContext http, CancellationToken cancellationToken)
     {
         TopicImage topic = broker.Describe(request.Topic).OrRefuse();
         PartitionIndex? partition = request.HasPartition ? PartitionLookup.Find(broker, request.Topic, request.Partition).OrRefuse().Partition.Partition : null;
         using RecordBatchBuilder builder = new();
         byte[] message = MessageConversion.Encode(builder, request.Message ?? new V1.Message(), topic, UnixMillis.From(time)).ToArray();
-        ScheduleDescription schedule = (await broker.Schedules.By(context.GetHttpContext().Caller().Author).CreateAsync(topic, request.Name, RuleOf(request.Rule), partition, message, context.CancellationToken)).OrRefuse();
+        ScheduleDescription schedule = (await broker.Schedules.By(http.Caller().Author).CreateAsync(topic, request.Name, RuleOf(request.Rule), partition, message, cancellationToken)).OrRefuse();
         return new V1.SchedulesCreateResponse { Schedule = ToWire(topic, schedule) };
     }
 
-    [Needs(AccessActions.Publish, ResourceKind.Topic)]
-    public override async Task<V1.SchedulesListResponse> List(V1.SchedulesListRequest request, ServerCallContext context)
+    public async ValueTask<Result<V1.SchedulesListResponse>> ListAsync(V1.SchedulesListRequest request, CancellationToken cancellationToken)
     {
         TopicImage topic = broker.Describe(request.Topic).OrRefuse();
-        return new V1.SchedulesListResponse { Schedules = { (await broker.Schedules.ListAsync(topic, context.CancellationToken)).OrRefuse().Select(schedule => ToWire(topic, schedule)) } };
+        return new V1.SchedulesListResponse { Schedules = { (await broker.Schedules.ListAsync(topic, cancellationToken)).OrRefuse().Select(schedule => ToWire(topic, schedule)) } };
     }
 
-    [Needs(AccessActions.Publish, ResourceKind.Topic)]
-    public override async Task<V1.SchedulesGetResponse> Get(V1.SchedulesGetRequest request, ServerCallContext context)
+    public async ValueTask<Result<V1.SchedulesGetResponse>> GetAsync(V1.SchedulesGetRequest request, CancellationToken cancellationToken)
     {
         TopicImage topic = broker.Describe(request.Topic).OrRefuse();
-        ScheduleDescription schedule = (await broker.Schedules.GetAsync(topic, request.Name, context.CancellationToken)).OrRefuse();
+        ScheduleDescription schedule = (await broker.Schedules.GetAsync(topic, request.Name, cancellationToken)).OrRefuse();
         return new V1.SchedulesGetResponse
         {
             Schedule = ToWire(topic, schedule),
@@ -47,14 +42,12 @@ internal sealed class ScheduleService(BrokerPorts broker, TimeProvider time) : V
         };
     }
 
-    [Needs(AccessActions.Publish, ResourceKind.Topic)]
-    public override Task<V1.SchedulesDeleteResponse> Delete(V1.SchedulesDeleteRequest request, ServerCallContext context) => ScheduleDeletion.DeleteAsync(broker, request, context.CancellationToken).AnswerAsync();
+    public ValueTask<Result<V1.SchedulesDeleteResponse>> DeleteAsync(V1.SchedulesDeleteRequest request, CancellationToken cancellationToken) => ScheduleDeletion.DeleteAsync(broker, request, cancellationToken);
 
-    [NeedsNoRight]
-    public override Task<V1.SchedulesPreviewResponse> Preview(V1.SchedulesPreviewRequest request, ServerCallContext context) => Task.FromResult(new V1.SchedulesPreviewResponse
+    public Result<V1.SchedulesPreviewResponse> Preview(V1.SchedulesPreviewRequest request) => new V1.SchedulesPreviewResponse
     {
         RunsMs = { broker.Schedules.Preview(RuleOf(request.Rule), null, RunsOf(request.MaxRuns, least: 1)).OrRefuse().Select(static run => run.Value) },
-    });
+    };
 
     private static int RunsOf(int asked, int least) =>
         asked >= least && asked <= ScheduleEndpoints.MaxRuns ? asked : throw Refusal.Of(ErrorCode.InvalidArgument,

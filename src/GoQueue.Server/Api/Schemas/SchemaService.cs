@@ -7,43 +7,36 @@ using GoQueue.Server.Api.Plans;
 using GoQueue.Server.Protocols.Grpc;
 using GoQueue.Server.Runtime;
 using GoQueue.Server.Security;
-using Grpc.Core;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Schemas;
 
-/// <summary><c>goqueue.v1.Schemas</c> over gRPC. Each call translates and asks the broker.</summary>
-internal sealed class SchemaService(BrokerPorts broker, ActPlans plans, AccessGate access) : V1.Schemas.SchemasBase
+/// <summary>The handlers of <c>goqueue.v1.Schemas</c>.</summary>
+internal sealed class SchemaService(BrokerPorts broker, ActPlans plans, AccessGate access)
 {
-    [Needs(AccessActions.Create, ResourceKind.Schema)]
-    [Needs(AccessActions.Describe, ResourceKind.Schema, "references.subject")]
-    public override async Task<V1.SchemasRegisterResponse> Register(V1.SchemasRegisterRequest request, ServerCallContext context)
+    public async ValueTask<Result<V1.SchemasRegisterResponse>> RegisterAsync(V1.SchemasRegisterRequest request, CancellationToken cancellationToken)
     {
         SchemaDraft draft = DraftOf(request.Language, request.Text, request.References) with { Id = request.Id, Version = request.Version };
-        return new V1.SchemasRegisterResponse { Schema = ToWire((await broker.Schemas.RegisterAsync(request.Subject, draft, context.CancellationToken)).OrRefuse()) };
+        return new V1.SchemasRegisterResponse { Schema = ToWire((await broker.Schemas.RegisterAsync(request.Subject, draft, cancellationToken)).OrRefuse()) };
     }
 
-    [Needs(AccessActions.Describe, ResourceKind.Schema)]
-    [Needs(AccessActions.Describe, ResourceKind.Schema, "references.subject")]
-    public override async Task<V1.SchemasCheckResponse> Check(V1.SchemasCheckRequest request, ServerCallContext context)
+    public async ValueTask<Result<V1.SchemasCheckResponse>> CheckAsync(V1.SchemasCheckRequest request, CancellationToken cancellationToken)
     {
         SchemaDraft draft = DraftOf(request.Language, request.Text, request.References);
-        return new V1.SchemasCheckResponse { Problems = { (await broker.Schemas.CheckAsync(request.Subject, null, draft, context.CancellationToken)).OrRefuse() } };
+        return new V1.SchemasCheckResponse { Problems = { (await broker.Schemas.CheckAsync(request.Subject, null, draft, cancellationToken)).OrRefuse() } };
     }
 
-    [NeedsNoRight]
-    public override async Task<V1.SchemasGetResponse> Get(V1.SchemasGetRequest request, ServerCallContext context)
+    public async ValueTask<Result<V1.SchemasGetResponse>> GetAsync(V1.SchemasGetRequest request, HttpContext http, CancellationToken cancellationToken)
     {
         // A hidden schema gets the same error as one that does not exist.
-        HttpContext http = context.GetHttpContext();
         if (request.Id == 0 && !access.Shows(http, ResourceKind.Schema, request.Subject))
         {
             throw Refusal.Of(ErrorCode.UnknownSubject, $"subject '{request.Subject}' does not exist");
         }
 
         V1.Schema schema = request.Id != 0
-            ? ToWire((await broker.Schemas.FindAsync(request.Id, context.CancellationToken)).OrRefuse())
-            : ToWire(Find((await broker.Schemas.ReadAsync(context.CancellationToken)).OrRefuse(), request.Subject, request.Version));
+            ? ToWire((await broker.Schemas.FindAsync(request.Id, cancellationToken)).OrRefuse())
+            : ToWire(Find((await broker.Schemas.ReadAsync(cancellationToken)).OrRefuse(), request.Subject, request.Version));
         if (request.Id != 0 && access.IsOn
             && !broker.Image.Schemas.VersionsOf(schema.Id).Any(one => access.Shows(http, ResourceKind.Schema, one.Subject.Name)))
         {
@@ -53,35 +46,32 @@ internal sealed class SchemaService(BrokerPorts broker, ActPlans plans, AccessGa
         V1.SchemasGetResponse answer = new() { Schema = schema };
         if (request.WithReferences && schema.References.Count > 0)
         {
-            AddReferences((await broker.Schemas.ReadAsync(context.CancellationToken)).OrRefuse(), schema, answer.References);
+            AddReferences((await broker.Schemas.ReadAsync(cancellationToken)).OrRefuse(), schema, answer.References);
         }
 
         return answer;
     }
 
-    [NeedsNoRight]
-    public override async Task<V1.SchemasListResponse> List(V1.SchemasListRequest request, ServerCallContext context)
+    public async ValueTask<Result<V1.SchemasListResponse>> ListAsync(V1.SchemasListRequest request, HttpContext http, CancellationToken cancellationToken)
     {
-        SchemaRegistry registry = (await broker.Schemas.ReadAsync(context.CancellationToken)).OrRefuse();
-        string prefix = access.Enter(context.GetHttpContext(), request.Prefix);
+        SchemaRegistry registry = (await broker.Schemas.ReadAsync(cancellationToken)).OrRefuse();
+        string prefix = access.Enter(http, request.Prefix);
         return new V1.SchemasListResponse
         {
-            Subjects = { registry.All.Where(subject => subject.IsLive && subject.Name.StartsWith(prefix, StringComparison.Ordinal) && access.Shows(context.GetHttpContext(), ResourceKind.Schema, subject.Name)).Select(subject => Summary(registry, subject)) },
+            Subjects = { registry.All.Where(subject => subject.IsLive && subject.Name.StartsWith(prefix, StringComparison.Ordinal) && access.Shows(http, ResourceKind.Schema, subject.Name)).Select(subject => Summary(registry, subject)) },
         };
     }
 
-    [Needs(AccessActions.Delete, ResourceKind.Schema)]
-    public override async Task<V1.SchemasDeleteResponse> Delete(V1.SchemasDeleteRequest request, ServerCallContext context)
+    public async ValueTask<Result<V1.SchemasDeleteResponse>> DeleteAsync(V1.SchemasDeleteRequest request, CancellationToken cancellationToken)
     {
         Planned<IReadOnlyList<int>> ran = (await plans.RunAsync(
-            request, acts => acts.Schemas.DeleteAsync(request.Subject, request.Version == 0 ? null : request.Version, request.Permanently, context.CancellationToken), context.CancellationToken)).OrRefuse();
+            request, acts => acts.Schemas.DeleteAsync(request.Subject, request.Version == 0 ? null : request.Version, request.Permanently, cancellationToken), cancellationToken)).OrRefuse();
         return new V1.SchemasDeleteResponse { Plan = ran.Plan, Versions = { ran.Answer ?? [] } };
     }
 
-    [Needs(AccessActions.Alter, ResourceKind.Schema, NeedsAttribute.Handler)]
-    public override async Task<V1.SchemasSetCompatibilityResponse> SetCompatibility(V1.SchemasSetCompatibilityRequest request, ServerCallContext context)
+    public async ValueTask<Result<V1.SchemasSetCompatibilityResponse>> SetCompatibilityAsync(V1.SchemasSetCompatibilityRequest request, HttpContext http, CancellationToken cancellationToken)
     {
-        if (access.Refuse(context.GetHttpContext(), AccessActions.Alter, request.Subject.Length == 0 ? ResourceKind.Cluster : ResourceKind.Schema, request.Subject) is { } denied)
+        if (access.Refuse(http, AccessActions.Alter, request.Subject.Length == 0 ? ResourceKind.Cluster : ResourceKind.Schema, request.Subject) is { } denied)
         {
             throw Refusal.Of(denied.Code, denied.Detail);
         }
@@ -89,19 +79,18 @@ internal sealed class SchemaService(BrokerPorts broker, ActPlans plans, AccessGa
         CompatibilityLevel? level = request.Compatibility == V1.SchemaCompatibility.Unspecified ? null
             : Enum.IsDefined(request.Compatibility) ? (CompatibilityLevel)request.Compatibility
             : throw Refusal.Of(ErrorCode.InvalidArgument, $"unknown compatibility level {(int)request.Compatibility}");
-        Result<V1.Plan?> ran = await plans.RunAsync(request, acts => ActPlans.RefusalOf(acts.Schemas.SetCompatibilityAsync(request.Subject.Length == 0 ? null : request.Subject, level, context.CancellationToken)), context.CancellationToken);
+        Result<V1.Plan?> ran = await plans.RunAsync(request, acts => ActPlans.RefusalOf(acts.Schemas.SetCompatibilityAsync(request.Subject.Length == 0 ? null : request.Subject, level, cancellationToken)), cancellationToken);
         return new V1.SchemasSetCompatibilityResponse { Plan = ran.OrRefuse() };
     }
 
-    [Needs(AccessActions.Alter, ResourceKind.Schema)]
-    public override async Task<V1.SchemasSetModeResponse> SetMode(V1.SchemasSetModeRequest request, ServerCallContext context)
+    public async ValueTask<Result<V1.SchemasSetModeResponse>> SetModeAsync(V1.SchemasSetModeRequest request, CancellationToken cancellationToken)
     {
         SchemaMode? mode = request.Mode == V1.SchemaMode.Unspecified ? null
             : Enum.IsDefined(request.Mode) ? (SchemaMode)request.Mode
             : throw Refusal.Of(ErrorCode.InvalidArgument, $"unknown mode {(int)request.Mode}");
         Result<V1.Plan?> ran = request.Subject.Length == 0
             ? new Error(ErrorCode.InvalidArgument, "the mode of the whole registry is set at /schemas/mode")
-            : await plans.RunAsync(request, acts => ActPlans.RefusalOf(acts.Schemas.SetModeAsync(request.Subject, mode, isForced: false, context.CancellationToken)), context.CancellationToken);
+            : await plans.RunAsync(request, acts => ActPlans.RefusalOf(acts.Schemas.SetModeAsync(request.Subject, mode, isForced: false, cancellationToken)), cancellationToken);
         return new V1.SchemasSetModeResponse { Plan = ran.OrRefuse() };
     }
 

@@ -7,7 +7,7 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Api.Topics;
 
 /// <summary>Settings and partitions of topics, for REST and gRPC alike, shown before they are changed. Codes: those of <see cref="ITopicRequests"/>, and PreconditionFailed.</summary>
-internal sealed class TopicChanges(ITopicRequests topics, Func<ActPlans> plans)
+internal sealed class TopicChanges(ITopicRequests topics, ActPlans plans)
 {
     public ValueTask<Result<Planned<TopicImage>>> AlterAsync(V1.IPlannedRequest choice, string name, TopicSettingsPatch settings, long? expectedVersion, CancellationToken cancellationToken) =>
         ChangeAsync(choice, name, expectedVersion, (port, version) => port.AlterAsync(name, settings, version, cancellationToken), cancellationToken);
@@ -24,6 +24,6 @@ internal sealed class TopicChanges(ITopicRequests topics, Func<ActPlans> plans)
         }
 
         // By the version that the plan is compared with: who names none would try again by himself, without comparing anew.
-        return await plans().RunAsync(choice, acts => change(acts.Topics, expectedVersion ?? (acts.Image.TryGetTopic(name, out TopicImage? topic) ? topic.Version : null)), cancellationToken);
+        return await plans.RunAsync(choice, acts => change(acts.Topics, expectedVersion ?? (acts.Image.TryGetTopic(name, out TopicImage? topic) ? topic.Version : null)), cancellationToken);
     }
 }

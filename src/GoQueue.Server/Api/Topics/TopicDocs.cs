@@ -81,16 +81,6 @@ internal static class TopicDocs
         Body = new Takes(typeof(V1.RestoreTopicRequest), """{"newTopic":"orders-restored","dryRun":true}"""),
     };
 
-    public static readonly EndpointDoc DeleteMessages = new(
-        "Delete messages",
-        "Permanently deletes all messages before an offset of a partition, for all consumers. Pending delayed messages and "
-            + "committed offsets are kept. Returns the new log start offset. Not supported for compacted topics.",
-        Topics,
-        [new(200, typeof(V1.DeleteMessagesResponse), """{"logStartOffset":41}"""), Fails(400), Fails(404), Fails(412), Fails(416), Fails(503)])
-    {
-        Parameters = [new("before", "string", "The first offset to keep; latest deletes all existing messages.", "41")],
-    };
-
     public static readonly EndpointDoc Stats = new(
         "Get topic statistics",
         "Returns the size of each topic and the number of its unhealthy partitions.",

@@ -2,19 +2,17 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using GoQueue.Broker.Topics;
 using GoQueue.Core;
-using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Topics;
 using GoQueue.Server.Api.Plans;
 using GoQueue.Server.Protocols.Rest;
 using GoQueue.Server.Runtime;
-using GoQueue.Server.Security;
 using GoQueue.Server.Security.Tenants;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Topics;
 
-/// <summary>Topics: create, list, get, alter, delete. Each translates and calls one operation of the broker.</summary>
-internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, TopicChanges changes, TopicDeletion deletion)
+/// <summary>The REST adapters of the topic calls. Their JSON differs from the protobuf messages, and they support ETags.</summary>
+internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, GoQueueService service, TopicChanges changes, TopicDeletion deletion)
 {
     public async Task CreateAsync(HttpContext context)
     {
@@ -29,7 +27,7 @@ internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, Topic
             return;
         }
 
-        Result<TopicImage> created = await rest.Topics.CreateAsync(new CreateTopic(body.Name, body.Partitions, settings) { Creator = context.Caller().Creator }, context.RequestAborted);
+        Result<TopicImage> created = await service.CreateAsync(body.Name, body.Partitions, settings, context, context.RequestAborted);
         if (created.IsOk)
         {
             context.Response.Headers.Location = $"/v1/topics/{context.Shown(created.Value.Name)}";
@@ -48,7 +46,7 @@ internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, Topic
             return Problem.WriteAsync(context, mistake);
         }
 
-        NamePageContent<TopicImage> content = page.Of(context, rest.Topics.List().Where(topic => rest.Access.Shows(context, ResourceKind.Topic, topic.Name)), static topic => topic.Name);
+        NamePageContent<TopicImage> content = service.List(page, context);
         TopicListAnswer answer = new() { Topics = [.. content.Page.Select(topic => Shown(context, topic))], NextPageToken = content.Next, Total = page.Size is null ? null : content.Total };
         return SendAsync(context, StatusCodes.Status200OK, answer, TopicJson.Strict.TopicListAnswer);
     }
@@ -116,9 +114,6 @@ internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, Topic
 
         context.Response.StatusCode = StatusCodes.Status204NoContent;
     }
-
-    public Task ListDeletedAsync(HttpContext context) =>
-        JsonReply.AnswerAsync<V1.ListDeletedTopicsResponse>(context, DeletedTopicMapping.ToWire(broker.DeletedTopics.ListDeleted()), static answer => answer);
 
     public async Task RestoreAsync(HttpContext context)
     {

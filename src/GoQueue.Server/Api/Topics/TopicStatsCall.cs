@@ -6,9 +6,9 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Api.Topics;
 
 /// <summary><c>ListTopicStats</c>: between the messages of the protocol and <see cref="TopicSurvey"/>.</summary>
-internal static class TopicStatsCall
+internal sealed class TopicStatsCall(TopicSurvey survey)
 {
-    public static async Task<V1.ListTopicStatsResponse> AnswerAsync(TopicSurvey survey, HttpContext http, V1.ListTopicStatsRequest request)
+    public async ValueTask<Result<V1.ListTopicStatsResponse>> AnswerAsync(V1.ListTopicStatsRequest request, HttpContext http)
     {
         TopicOrder order = Enum.IsDefined((TopicOrder)request.Order) ? (TopicOrder)request.Order : throw Refusal.Of(ErrorCode.InvalidArgument, $"unknown sort order {(int)request.Order}");
         NamePage page = NamePage.Of(request.Search, request.HasPageSize ? request.PageSize : TopicSurvey.UsualPage, request.PageToken).OrRefuse() with { Prefix = request.Prefix };

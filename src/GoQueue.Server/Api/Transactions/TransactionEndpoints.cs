@@ -1,28 +1,26 @@
-using System.Globalization;
 using System.Text.Json.Serialization.Metadata;
 using GoQueue.Broker.Groups;
-using GoQueue.Broker.Operations;
-using GoQueue.Broker.Transactions;
 using GoQueue.Core;
-using GoQueue.Metadata.Topics;
 using GoQueue.Metadata.Transactions;
 using GoQueue.Server.Api.Groups;
+using GoQueue.Server.Api.Publishing;
+using GoQueue.Server.Protocols.Grpc;
 using GoQueue.Server.Protocols.Rest;
 using GoQueue.Server.Runtime;
-using GoQueue.Server.Security;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Transactions;
 
-/// <summary>Everything below <c>/v1/transactions</c> but publishing, and the producers that go with it. Each translates and calls the broker.</summary>
-internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker, SettleEndpoints settling, TransactionMapping mapping, GroupMapping groups)
+/// <summary>The REST adapters of the transaction calls.</summary>
+internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker, SettleEndpoints settling, TransactionService transactions, ProducerService producers, GroupMapping groups)
 {
     public async Task BeginAsync(HttpContext context)
     {
         if (await rest.ReadAsync(context, TransactionJson.Strict.BeginBody) is { } body)
         {
-            BeginRequest begin = new(body.TransactionalId, TimeOf(body.TimeoutMs), GroupMapping.HostOf(context)) { Creator = context.Caller().Creator };
-            await JsonReply.AnswerAsync(context, await broker.Transactions.BeginAsync(begin, context.RequestAborted), Named);
+            Result<TransactionImage> begun =
+                await transactions.BeginAsync(body.TransactionalId, TimeOf(body.TimeoutMs), isOpened: true, context, context.RequestAborted);
+            await JsonReply.AnswerAsync(context, begun, Named);
         }
     }
 
@@ -66,40 +64,25 @@ internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker,
         await JsonReply.AnswerAsync(context, error.Code == ErrorCode.None ? new V1.GroupsCommitResponse() : error, static (V1.GroupsCommitResponse done) => done);
     }
 
-    public async Task AddPartitionAsync(HttpContext context)
+    /// <summary>A body without a partition names all partitions of the topic.</summary>
+    public Result<V1.TransactionsAddPartitionsRequest> ReadPartitions(AddPartitionBody body)
     {
-        if (await rest.ReadAsync(context, TransactionJson.Strict.AddPartitionBody) is not { } body)
+        IEnumerable<int> indexes = body.Partition is { } only
+            ? [only]
+            : Enumerable.Range(0, rest.Topics.Describe(body.Topic).OrRefuse().Partitions.Count);
+        return new V1.TransactionsAddPartitionsRequest
         {
-            return;
-        }
-
-        if (!PartitionsOf(body).TryGet(out IReadOnlyList<TopicPartition>? partitions, out Error error))
-        {
-            await Problem.WriteAsync(context, error);
-            return;
-        }
-
-        error = await broker.Transactions.RegisterAsync(body.ToReference(), partitions, context.RequestAborted);
-        await JsonReply.AnswerAsync(context, error.Code == ErrorCode.None ? new V1.TransactionsAddPartitionsResponse() : error, static (V1.TransactionsAddPartitionsResponse done) => done);
+            Transaction = new V1.Transaction { TransactionalId = body.TransactionalId, ProducerId = body.ProducerId, Epoch = body.Epoch },
+            Partitions = { indexes.Select(index => new V1.TransactionPartition { Topic = body.Topic, Partition = index }) },
+        };
     }
 
-    public async Task ListAsync(HttpContext context) => await JsonReply.AnswerAsync(context, await broker.Transactions.ListAsync(context.RequestAborted), mapping.ToWire);
-
-    public async Task GetStatsAsync(HttpContext context) => await JsonReply.AnswerAsync(context, await broker.Transactions.ListAsync(context.RequestAborted), mapping.ToStats);
-
-    public async Task DescribeAsync(HttpContext context) =>
-        await JsonReply.AnswerAsync(context, await mapping.DescribeAsync(IdOf(context), context.RequestAborted), static answer => answer.Transaction);
-
-    public async Task CancelAsync(HttpContext context)
+    public static void ReadEpoch(V1.TransactionsCancelRequest request, QueryReader query)
     {
-        QueryReader query = new(context.Request.Query, ["epoch", .. context.Request.Query.Keys]); // whatever else stands in the query was always ignored here
-        V1.TransactionsCancelRequest request = new() { TransactionalId = IdOf(context) };
         if (query.Has("epoch"))
         {
             request.Epoch = query.Number("epoch", 0, 0, short.MaxValue);
         }
-
-        await (query.Error is { } mistake ? Problem.WriteAsync(context, mistake) : PlannedCall.AnswerAsync(context, request, mapping.CancelAsync));
     }
 
     public async Task InitProducerAsync(HttpContext context)
@@ -111,31 +94,13 @@ internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker,
 
         if (body.TransactionalId is { } id)
         {
-            BeginRequest begin = new(id, TimeOf(body.TimeoutMs), GroupMapping.HostOf(context)) { IsOpened = false, Creator = context.Caller().Creator };
-            await JsonReply.AnswerAsync(context, await broker.Transactions.BeginAsync(begin, context.RequestAborted), Named);
+            Result<TransactionImage> begun =
+                await transactions.BeginAsync(id, TimeOf(body.TimeoutMs), isOpened: false, context, context.RequestAborted);
+            await JsonReply.AnswerAsync(context, begun, Named);
             return;
         }
 
-        Result<ProducerIdentity> producer = await broker.InitProducerAsync(context.RequestAborted);
-        await JsonReply.AnswerAsync(context, producer, static made => new V1.InitProducerResponse { ProducerId = made.Id.Value, ProducerEpoch = made.Epoch });
-    }
-
-    public async Task HeartbeatAsync(HttpContext context)
-    {
-        if (await rest.ReadAsync(context, TransactionJson.Strict.ProducerHeartbeatBody) is not { } body)
-        {
-            return;
-        }
-
-        if (!long.TryParse((string)context.Request.RouteValues["producer"]!, NumberStyles.None, CultureInfo.InvariantCulture, out long id))
-        {
-            await Problem.WriteAsync(context, ErrorCode.InvalidArgument, "the producer id in the path must be an integer of 0 or more");
-            return;
-        }
-
-        ProducerIdentity producer = new(new ProducerId(id), (short)Math.Clamp(body.Epoch, -1, short.MaxValue));
-        Result<TransactionImage?> heard = await mapping.HeartbeatAsync(context, producer, context.RequestAborted);
-        await JsonReply.AnswerAsync(context, heard, image => TransactionService.ToWire(producer, image));
+        await JsonReply.AnswerAsync(context, await producers.InitAsync(context.RequestAborted), static response => response);
     }
 
     /// <summary>The answer says what was asked for, so that a repeat gets the same.</summary>
@@ -146,13 +111,7 @@ internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker,
             return;
         }
 
-        Result<ProducerIdentity> ended = await broker.Transactions.EndAsync(body.ToReference(), isCommit, context.RequestAborted);
-        if (!ended.IsOk)
-        {
-            await Problem.WriteAsync(context, ended.Error);
-            return;
-        }
-
+        await transactions.EndAsync(body.ToReference(), isCommit, context.RequestAborted);
         await JsonReply.SendAsync(context, StatusCodes.Status200OK, (Body: body, IsCommit: isCommit), static (json, in answer) =>
         {
             json.WriteStartObject();
@@ -184,20 +143,6 @@ internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker,
 
         return refused.Code == ErrorCode.None;
     }
-
-    private Result<IReadOnlyList<TopicPartition>> PartitionsOf(AddPartitionBody body)
-    {
-        if (body.Partition is { } index)
-        {
-            return groups.Find(body.Topic, index).TryGet(out TopicPartition one, out Error unknown) ? new[] { one } : unknown;
-        }
-
-        return rest.Topics.Describe(body.Topic).TryGet(out TopicImage? topic, out Error error)
-            ? topic.Partitions.Select(partition => new TopicPartition(topic.Id, partition.Index)).ToArray()
-            : error;
-    }
-
-    private static string IdOf(HttpContext context) => (string)context.Request.RouteValues["transactionalId"]!;
 
     private static TimeSpan? TimeOf(int? millis) => millis is { } known ? TimeSpan.FromMilliseconds(known) : null;
 }

@@ -1,72 +1,70 @@
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Transactions;
 using GoQueue.Core;
-using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Transactions;
 using GoQueue.Server.Api.Groups;
 using GoQueue.Server.Api.Publishing;
 using GoQueue.Server.Protocols.Grpc;
 using GoQueue.Server.Runtime;
 using GoQueue.Server.Security;
-using Grpc.Core;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Transactions;
 
-/// <summary><c>goqueue.v1.Transactions</c> over gRPC. Each call translates and asks the broker.</summary>
-internal sealed class TransactionService(BrokerPorts broker, TransactionMapping mapping, GroupMapping partitions) : V1.Transactions.TransactionsBase
+/// <summary>The handlers of the transaction calls.</summary>
+internal sealed class TransactionService(BrokerPorts broker, TransactionMapping mapping, GroupMapping partitions)
 {
     /// <summary>How often producers are told to be heard of: ten times in a session.</summary>
     public const int HeartbeatMillis = 3000;
 
-    [Needs(AccessActions.Publish, ResourceKind.Transaction)]
-    public override async Task<V1.TransactionsBeginResponse> Begin(V1.TransactionsBeginRequest request, ServerCallContext context)
+    public async ValueTask<Result<V1.TransactionsBeginResponse>> BeginAsync(V1.TransactionsBeginRequest request, HttpContext http, CancellationToken cancellationToken)
     {
         TimeSpan? timeout = request.TimeoutMs == 0 ? null : TimeSpan.FromMilliseconds(request.TimeoutMs);
-        BeginRequest begin = new(request.TransactionalId, timeout, GroupMapping.HostOf(context.GetHttpContext())) { IsOpened = !request.OnFirstWrite, Creator = context.GetHttpContext().Caller().Creator };
-        return ToWire((await broker.Transactions.BeginAsync(begin, context.CancellationToken)).OrRefuse());
+        return ToWire((await BeginAsync(request.TransactionalId, timeout, !request.OnFirstWrite, http, cancellationToken)).OrRefuse());
     }
 
-    [Needs(AccessActions.Publish, ResourceKind.Transaction, "transaction.transactionalId")]
-    public override async Task<V1.TransactionsCommitResponse> Commit(V1.TransactionsCommitRequest request, ServerCallContext context) =>
-        new() { Next = await EndAsync(TransactionLookup.ToReference(request.Transaction) with { GoesOn = request.GoesOn }, isCommit: true, context) };
+    /// <param name="timeout">Null uses the default.</param>
+    /// <param name="isOpened">False defers opening the transaction until its first write.</param>
+    public ValueTask<Result<TransactionImage>> BeginAsync(
+        string transactionalId, TimeSpan? timeout, bool isOpened, HttpContext http, CancellationToken cancellationToken) =>
+        broker.Transactions.BeginAsync(
+            new BeginRequest(transactionalId, timeout, GroupMapping.HostOf(http)) { IsOpened = isOpened, Creator = http.Caller().Creator },
+            cancellationToken);
 
-    [Needs(AccessActions.Publish, ResourceKind.Transaction, "transaction.transactionalId")]
-    public override async Task<V1.TransactionsAbortResponse> Abort(V1.TransactionsAbortRequest request, ServerCallContext context) =>
-        new() { Next = await EndAsync(TransactionLookup.ToReference(request.Transaction) with { GoesOn = request.GoesOn }, isCommit: false, context) };
+    public async ValueTask<Result<V1.TransactionsCommitResponse>> CommitAsync(V1.TransactionsCommitRequest request, CancellationToken cancellationToken) =>
+        new V1.TransactionsCommitResponse { Next = await EndAsync(TransactionLookup.ToReference(request.Transaction) with { GoesOn = request.GoesOn }, isCommit: true, cancellationToken) };
 
-    [Needs(AccessActions.Publish, ResourceKind.Transaction, "transaction.transactionalId")]
-    [Needs(AccessActions.Publish, ResourceKind.Topic, "partitions.topic")]
-    public override async Task<V1.TransactionsAddPartitionsResponse> AddPartitions(V1.TransactionsAddPartitionsRequest request, ServerCallContext context)
+    public async ValueTask<Result<V1.TransactionsAbortResponse>> AbortAsync(V1.TransactionsAbortRequest request, CancellationToken cancellationToken) =>
+        new V1.TransactionsAbortResponse { Next = await EndAsync(TransactionLookup.ToReference(request.Transaction) with { GoesOn = request.GoesOn }, isCommit: false, cancellationToken) };
+
+    public async ValueTask<Result<V1.TransactionsAddPartitionsResponse>> AddPartitionsAsync(V1.TransactionsAddPartitionsRequest request, CancellationToken cancellationToken)
     {
         TopicPartition[] named = [.. request.Partitions.Select(one => partitions.Find(one.Topic, one.Partition).OrRefuse())];
-        (await broker.Transactions.RegisterAsync(TransactionLookup.ToReference(request.Transaction), named, context.CancellationToken)).OrRefuse();
+        (await broker.Transactions.RegisterAsync(TransactionLookup.ToReference(request.Transaction), named, cancellationToken)).OrRefuse();
         return new V1.TransactionsAddPartitionsResponse();
     }
 
-    [NeedsNoRight]
-    public override async Task<V1.TransactionsHeartbeatResponse> Heartbeat(V1.TransactionsHeartbeatRequest request, ServerCallContext context)
+    public async ValueTask<Result<V1.TransactionsHeartbeatResponse>> HeartbeatAsync(V1.TransactionsHeartbeatRequest request, HttpContext http, CancellationToken cancellationToken)
     {
         ProducerIdentity producer = new(new ProducerId(request.ProducerId), (short)Math.Clamp(request.Epoch, -1, short.MaxValue));
-        return ToWire(producer, (await mapping.HeartbeatAsync(context.GetHttpContext(), producer, context.CancellationToken)).OrRefuse());
+        return ToWire(producer, (await mapping.HeartbeatAsync(http, producer, cancellationToken)).OrRefuse());
     }
 
-    [NeedsNoRight]
-    public override async Task<V1.TransactionsListResponse> List(V1.TransactionsListRequest request, ServerCallContext context) =>
-        mapping.ToWire((await broker.Transactions.ListAsync(context.CancellationToken)).OrRefuse());
+    public async ValueTask<Result<V1.TransactionsListResponse>> ListAsync(V1.TransactionsListRequest request, CancellationToken cancellationToken) =>
+        mapping.ToWire((await broker.Transactions.ListAsync(cancellationToken)).OrRefuse());
 
-    [Needs(AccessActions.Describe, ResourceKind.Transaction)]
-    public override async Task<V1.TransactionsDescribeResponse> Describe(V1.TransactionsDescribeRequest request, ServerCallContext context) =>
-        (await mapping.DescribeAsync(request.TransactionalId, context.CancellationToken)).OrRefuse();
+    public async ValueTask<Result<V1.TransactionsDescribeResponse>> DescribeAsync(V1.TransactionsDescribeRequest request, CancellationToken cancellationToken) =>
+        (await mapping.DescribeAsync(request.TransactionalId, cancellationToken)).OrRefuse();
 
-    [Needs(AccessActions.Alter, ResourceKind.Transaction)]
-    public override Task<V1.TransactionsCancelResponse> Cancel(V1.TransactionsCancelRequest request, ServerCallContext context) => mapping.CancelAsync(request, context.CancellationToken).AnswerAsync();
+    public ValueTask<Result<V1.TransactionsCancelResponse>> CancelAsync(V1.TransactionsCancelRequest request, CancellationToken cancellationToken) => mapping.CancelAsync(request, cancellationToken);
 
-    [Needs(AccessActions.Describe, ResourceKind.Cluster)]
-    public override async Task<V1.TransactionsGetStatsResponse> GetStats(V1.TransactionsGetStatsRequest request, ServerCallContext context) =>
-        mapping.ToStats((await broker.Transactions.ListAsync(context.CancellationToken)).OrRefuse());
+    public async ValueTask<Result<V1.TransactionsGetStatsResponse>> GetStatsAsync(V1.TransactionsGetStatsRequest request, CancellationToken cancellationToken) =>
+        mapping.ToStats((await broker.Transactions.ListAsync(cancellationToken)).OrRefuse());
 
-    public static V1.TransactionsBeginResponse ToWire(TransactionImage begun) => new()
+    public async Task<V1.Transaction> EndAsync(TransactionReference transaction, bool isCommit, CancellationToken cancellationToken) =>
+        TransactionMapping.ToWire(transaction.TransactionalId, (await broker.Transactions.EndAsync(transaction, isCommit, cancellationToken)).OrRefuse());
+
+    private static V1.TransactionsBeginResponse ToWire(TransactionImage begun) => new()
     {
         TransactionalId = begun.Name,
         ProducerId = begun.ProducerId.Value,
@@ -74,14 +72,11 @@ internal sealed class TransactionService(BrokerPorts broker, TransactionMapping 
         TimeoutMs = begun.TimeoutMillis,
     };
 
-    public static V1.TransactionsHeartbeatResponse ToWire(in ProducerIdentity producer, TransactionImage? heard) => new()
+    private static V1.TransactionsHeartbeatResponse ToWire(in ProducerIdentity producer, TransactionImage? heard) => new()
     {
         ProducerId = producer.Id.Value,
         Epoch = producer.Epoch,
         HeartbeatMs = HeartbeatMillis,
         State = heard is null ? V1.TransactionState.Unspecified : TransactionMapping.ToWire(heard.State),
     };
-
-    private async Task<V1.Transaction> EndAsync(TransactionReference transaction, bool isCommit, ServerCallContext context) =>
-        TransactionMapping.ToWire(transaction.TransactionalId, (await broker.Transactions.EndAsync(transaction, isCommit, context.CancellationToken)).OrRefuse());
 }

@@ -3,7 +3,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Server.Protocols.Grpc;
 
-/// <summary>From what the broker says to what a generated service returns: the message, or an exception that ends the call with the reason.</summary>
+/// <summary>Unwraps a result, or ends the call with its error by throwing <see cref="CallRejectedException"/>.</summary>
 internal static class Answers
 {
     public static T OrRefuse<T>(this Result<T> result) => result.TryGet(out T? value, out Error error) ? value : throw Refusal.Of(error);
@@ -20,8 +20,4 @@ internal static class Answers
             throw Refusal.Of(error);
         }
     }
-
-    public static Task<T> AnswerAsync<T>(this Result<T> result) => Task.FromResult(result.OrRefuse());
-
-    public static async Task<T> AnswerAsync<T>(this ValueTask<Result<T>> result) => (await result).OrRefuse();
 }

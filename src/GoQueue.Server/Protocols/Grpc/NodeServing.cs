@@ -10,12 +10,13 @@ namespace GoQueue.Server.Protocols.Grpc;
 internal sealed class NodeServing
 {
     /// <summary>The names that a health check accepts. The empty name is the whole node.</summary>
-    private static readonly string[] Names = ["", .. ServedServices.Names];
+    private readonly string[] names;
 
     private volatile bool isServing;
 
-    public NodeServing()
+    public NodeServing(ServedServices services)
     {
+        names = ["", .. services.Names];
         Report(serving: false);
     }
 
@@ -26,7 +27,7 @@ internal sealed class NodeServing
     public void Report(bool serving)
     {
         isServing = serving;
-        foreach (string name in Names)
+        foreach (string name in names)
         {
             Health.SetStatus(name, serving ? ServingStatus.Serving : ServingStatus.NotServing);
         }

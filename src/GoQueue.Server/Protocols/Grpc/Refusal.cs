@@ -84,7 +84,7 @@ internal static class Refusal
         string detail = error.Detail.Length > MaxDetail ? error.Detail[..MaxDetail] : error.Detail;
         StatusCode code = status ?? (StatusCode)ErrorMapping.ToGrpcStatus(error.Code);
         trailers.Add(DetailsTrailer, new Contracts.Rpc.Status { Code = (int)code, Message = detail, Details = { Any.Pack(info) } }.ToByteArray());
-        return new RpcException(new Status(code, detail), trailers);
+        return new CallRejectedException(error, new Status(code, detail), trailers);
 
         void Add(string name, string value)
         {

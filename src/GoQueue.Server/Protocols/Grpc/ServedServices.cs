@@ -1,32 +1,36 @@
+using GoQueue.Contracts.Rpc;
+using Grpc.Reflection;
 using ServiceDescriptor = Google.Protobuf.Reflection.ServiceDescriptor;
-using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Protocols.Grpc;
 
-/// <summary>
-/// The gRPC services of a node, as server reflection and the health service report them. The list is explicit because the
-/// library does not discover services with custom marshallers. A test compares it with the services in <c>proto/</c>.
-/// </summary>
-internal static class ServedServices
+/// <summary>The gRPC services of a node, as server reflection and the health service report them.</summary>
+internal sealed class ServedServices
 {
-    public static IReadOnlyList<ServiceDescriptor> All { get; } =
-    [
-        V1.GoQueue.Descriptor,
-        V1.Access.Descriptor,
-        V1.Cluster.Descriptor,
-        V1.Delayed.Descriptor,
-        V1.Groups.Descriptor,
-        V1.Nodes.Descriptor,
-        V1.Redrives.Descriptor,
-        V1.Schedules.Descriptor,
-        V1.Schemas.Descriptor,
-        V1.Tenants.Descriptor,
-        V1.Traces.Descriptor,
-        V1.Transactions.Descriptor,
-        global::Grpc.Health.V1.Health.Descriptor,
-        global::Grpc.Reflection.V1.ServerReflection.Descriptor,
-        global::Grpc.Reflection.V1Alpha.ServerReflection.Descriptor,
-    ];
+    /// <param name="declared">The services of the call table.</param>
+    public ServedServices(IEnumerable<ServiceDescriptor> declared)
+    {
+        All =
+        [
+            .. declared,
+            global::Grpc.Health.V1.Health.Descriptor,
+            global::Grpc.Reflection.V1.ServerReflection.Descriptor,
+            global::Grpc.Reflection.V1Alpha.ServerReflection.Descriptor,
+        ];
+        Names = [.. All.Select(static service => service.FullName)];
 
-    public static IReadOnlyList<string> Names { get; } = [.. All.Select(static service => service.FullName)];
+        // Reflection also describes the error details in trailers.
+        SymbolRegistry symbols = SymbolRegistry.FromFiles(
+            [.. All.Select(static service => service.File), StatusReflection.Descriptor, ErrorDetailsReflection.Descriptor]);
+        ReflectionV1 = new ReflectionV1ServiceImpl(Names, symbols);
+        ReflectionV1Alpha = new ReflectionServiceImpl(Names, symbols);
+    }
+
+    public IReadOnlyList<ServiceDescriptor> All { get; }
+
+    public IReadOnlyList<string> Names { get; }
+
+    public ReflectionV1ServiceImpl ReflectionV1 { get; }
+
+    public ReflectionServiceImpl ReflectionV1Alpha { get; }
 }

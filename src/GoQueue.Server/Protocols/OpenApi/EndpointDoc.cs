@@ -49,9 +49,6 @@ internal static class EndpointDocExtensions
     private static readonly MethodInfo Undescribed =
         typeof(EndpointDocExtensions).GetMethod(nameof(Handle), BindingFlags.NonPublic | BindingFlags.Static) ?? throw new InvalidOperationException();
 
-    public static IEndpointConventionBuilder Documented(this IEndpointConventionBuilder endpoint, string summary, string description, string tag, params Returns[] returns) =>
-        endpoint.Documented(new EndpointDoc(summary, description, tag, returns));
-
     /// <summary>The framework describes endpoints by their method; ours take the plain context, so any method of that shape will do.</summary>
     public static IEndpointConventionBuilder Documented(this IEndpointConventionBuilder endpoint, EndpointDoc doc) => endpoint.WithMetadata(doc, Undescribed, new TagsAttribute(doc.Tag)); // else it would be tagged with the name of this class
 

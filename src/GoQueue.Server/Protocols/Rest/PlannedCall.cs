@@ -1,6 +1,4 @@
-using Google.Protobuf;
 using GoQueue.Core;
-using GoQueue.Server.Protocols.OpenApi;
 using GoQueue.Server.Security.Audit;
 using V1 = GoQueue.Contracts.V1;
 
@@ -9,29 +7,11 @@ namespace GoQueue.Server.Protocols.Rest;
 /// <summary>Calls for acts that can be shown before they are done: <c>?dryRun=true</c> answers the plan, <c>?plan=</c> with its id does exactly that, or nothing (412).</summary>
 internal static class PlannedCall
 {
-    private const string DryRun = "dryRun";
+    public const string DryRun = "dryRun";
     private const string Plan = "plan";
 
     /// <summary>For those who know all parameters of their call.</summary>
     public static readonly string[] Parameters = [DryRun, Plan];
-
-    /// <summary>Answers with the plan, or as the call does when it is done.</summary>
-    /// <param name="toMessage">Null: 204.</param>
-    public static async Task AnswerAsync<TRequest, TResponse>(
-        HttpContext context, TRequest request, Func<TRequest, CancellationToken, ValueTask<Result<TResponse>>> act, Func<TResponse, IMessage>? toMessage = null, int status = StatusCodes.Status200OK)
-        where TRequest : V1.IPlannedRequest
-        where TResponse : V1.IPlannedResponse
-    {
-        Result<TResponse> result = Read(context, request) is { } mistake ? mistake : await act(request, context.RequestAborted);
-        bool isPlan = result is { IsOk: true, Value.Plan: not null };
-        if (result.IsOk && !isPlan && toMessage is null)
-        {
-            context.Response.StatusCode = StatusCodes.Status204NoContent;
-            return;
-        }
-
-        await JsonReply.AnswerAsync(context, result, answer => answer.Plan ?? toMessage!(answer), isPlan ? StatusCodes.Status200OK : status);
-    }
 
     /// <summary>Puts what the address says into the request. Null when that is fine. Code: InvalidArgument.</summary>
     public static Error? Read(HttpContext context, V1.IPlannedRequest request)
@@ -57,12 +37,12 @@ internal static class PlannedCall
     /// <summary>Who asks what a call would do must not have it done because the call has no such answer. Null for all others.</summary>
     public static Error? FindIgnored(HttpContext context)
     {
-        if (!context.Request.QueryString.HasValue || HttpMethods.IsGet(context.Request.Method) || context.GetEndpoint()?.Metadata.GetMetadata<EndpointDoc>() is not { } doc)
+        if (!context.Request.QueryString.HasValue || HttpMethods.IsGet(context.Request.Method) || context.GetEndpoint()?.Metadata.GetMetadata<PlanSupport>() is not { } support)
         {
             return null;
         }
 
-        string? ignored = Parameters.FirstOrDefault(name => context.Request.Query[name].ToString() is not ("" or "false") && !doc.Parameters.Any(parameter => parameter.Name == name));
+        string? ignored = Parameters.FirstOrDefault(name => context.Request.Query[name].ToString() is not ("" or "false") && !support.Parameters.Contains(name));
         return ignored is null ? null : new Error(ErrorCode.InvalidArgument,
             $"this call does not accept {ignored} as a query parameter; nothing was changed");
     }

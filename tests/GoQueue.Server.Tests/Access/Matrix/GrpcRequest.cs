@@ -1,7 +1,8 @@
 using System.Text;
-using GoQueue.Server.Tests.Grpc;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
+using GoQueue.Server.Protocols.Grpc;
+using GoQueue.Server.Tests.Grpc;
 using Grpc.AspNetCore.Server;
 using Grpc.Core;
 using Microsoft.AspNetCore.Routing;
@@ -21,13 +22,10 @@ internal sealed record GrpcRequest(string Method, string Json) : Request
     /// <summary>The request type and the response type.</summary>
     public MessageDescriptor[] MessageTypes(SecureNode node)
     {
-        // The hot methods are mapped twice: with hand-written parsers, and with the generated messages.
-        return
-        [
-            .. Methods(node).Where(method => method.FullName == Method).Select(static method => method.GetType().GetGenericArguments())
-                .First(static both => both.All(static type => type.IsAssignableTo(typeof(IMessage))))
-                .Select(static type => ((IMessage)Activator.CreateInstance(type)!).Descriptor),
-        ];
+        MethodDescriptor found = node.Node.Host.Services.GetRequiredService<ServedServices>().All
+            .SelectMany(static service => service.Methods)
+            .Single(method => $"/{method.Service.FullName}/{method.Name}" == Method);
+        return [found.InputType, found.OutputType];
     }
 
     public override async Task<Reply> SendAsync(SecureNode node, string? key)

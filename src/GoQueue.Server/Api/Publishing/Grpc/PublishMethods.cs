@@ -25,8 +25,11 @@ internal sealed class PublishMethods(ITopicRequests topics, AccessGate gate, IPa
     private readonly MovedMessages moved = new(partitions, metadata, time);
     private uint spread;
 
-    public ServerServiceDefinition Definition => ServerServiceDefinition.CreateBuilder()
+    public ServerServiceDefinition Publish => ServerServiceDefinition.CreateBuilder()
         .AddMethod(HotMethod.Of<UnaryPublish, UnaryPublish>(MethodType.Unary, "Publish", Read, Write), PublishAsync)
+        .Build();
+
+    public ServerServiceDefinition PublishStream => ServerServiceDefinition.CreateBuilder()
         .AddMethod(HotMethod.Of<PendingBatch, PendingBatch>(MethodType.DuplexStreaming, "PublishStream", ReadBatch, WriteBatch), PublishStreamAsync)
         .Build();
 

@@ -18,7 +18,7 @@ namespace GoQueue.Server.Api.Reading.Grpc;
 /// <summary><c>Fetch</c> and <c>Subscribe</c>: requests are generated messages, answers are written by hand.</summary>
 internal sealed class ReadMethods(ITopicRequests topics, AccessGate gate, IPartitionRoutes partitions, GrpcLimits limits, SubscriptionPlaces places, QuotaGate quotas, CallWatchdog watchdog, TimeProvider time)
 {
-    public ServerServiceDefinition Definition => ServerServiceDefinition.CreateBuilder()
+    public ServerServiceDefinition Fetch => ServerServiceDefinition.CreateBuilder()
         .AddMethod(
             HotMethod.Of<V1.FetchRequest, FetchCall>(
                 MethodType.Unary,
@@ -26,6 +26,9 @@ internal sealed class ReadMethods(ITopicRequests topics, AccessGate gate, IParti
                 static message => V1.FetchRequest.Parser.ParseFrom(message.PayloadAsReadOnlySequence()),
                 static (answer, message) => answer.WriteTo(message)),
             FetchAsync)
+        .Build();
+
+    public ServerServiceDefinition Subscribe => ServerServiceDefinition.CreateBuilder()
         .AddMethod(
             HotMethod.Of<V1.SubscribeRequest, ISubscriptionAnswer>(
                 MethodType.ServerStreaming,

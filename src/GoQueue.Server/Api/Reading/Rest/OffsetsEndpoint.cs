@@ -1,8 +1,11 @@
+using System.Globalization;
 using System.Text.Json;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
+using GoQueue.Metadata.Topics;
 using GoQueue.Server.Protocols.Rest;
 using GoQueue.Server.Security.Tenants;
+using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Reading.Rest;
 
@@ -60,6 +63,31 @@ internal sealed class OffsetsEndpoint(RestContext rest)
 
                 json.WriteEndObject();
             });
+    }
+
+    /// <summary>Reads <c>?before</c>. The parameter is required, so that omitting it cannot delete every message.</summary>
+    public static void ReadBefore(V1.DeleteMessagesRequest request, QueryReader query)
+    {
+        string? text = query.Text("before");
+        if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long offset))
+        {
+            request.BeforeOffset = offset;
+        }
+        else if (text != "latest")
+        {
+            query.Refuse("before", "the offset of the first message to keep, or latest to delete all messages");
+        }
+    }
+
+    public Error? ReadPartition(V1.DeleteMessagesRequest request, HttpContext context)
+    {
+        if (!rest.PartitionOf(context).TryGet(out (TopicImage Topic, TopicPartition Partition) target, out Error error))
+        {
+            return error;
+        }
+
+        (request.Topic, request.Partition) = (target.Topic.Name, target.Partition.Partition.Value);
+        return null;
     }
 
     private static void WriteNullable(Utf8JsonWriter json, Offset offset)

@@ -8,7 +8,7 @@ using GoQueue.Metadata.Topics;
 using GoQueue.Server.Api.Plans;
 using V1 = GoQueue.Contracts.V1;
 
-namespace GoQueue.Server.Api.Topics;
+namespace GoQueue.Server.Api.Reading;
 
 /// <summary>Deletes the oldest messages of a partition, for REST and gRPC alike, or says how many would go. Codes: those of <see cref="MessageDeletion"/>.</summary>
 internal sealed class MessageRemoval(IPartitionRoutes partitions, Func<IGroupRequests> groups)

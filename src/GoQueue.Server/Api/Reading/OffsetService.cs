@@ -1,0 +1,49 @@
+using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Topics;
+using GoQueue.Core;
+using GoQueue.Metadata.Topics;
+using GoQueue.Server.Protocols.Grpc;
+using GoQueue.Server.Protocols.Routing;
+using V1 = GoQueue.Contracts.V1;
+
+namespace GoQueue.Server.Api.Reading;
+
+/// <summary>Looks up the offsets of a partition, and advances its log start offset.</summary>
+internal sealed class OffsetService(ITopicRequests topics, IPartitionRoutes partitions, Func<IGroupRequests> groups, MessageRemoval removal)
+{
+    public async ValueTask<Result<V1.GetOffsetsResponse>> GetOffsetsAsync(V1.GetOffsetsRequest request, CancellationToken cancellationToken)
+    {
+        TopicPartition partition = PartitionLookup.Find(topics, request.Topic, request.Partition).OrRefuse().Partition;
+        PartitionOffsets offsets = (await partitions.OffsetsAsync(partition, cancellationToken)).OrRefuse(partitions, partition);
+        V1.GetOffsetsResponse response = new() { LogStartOffset = offsets.LogStart.Value, HighWatermark = offsets.HighWatermark.Value, LastStableOffset = offsets.LastStable.Value };
+        if (request.HasTimeMs)
+        {
+            Offset found = (await partitions.OffsetForTimeAsync(partition, new UnixMillis(request.TimeMs), cancellationToken)).OrRefuse(partitions, partition);
+            if (!found.IsNone)
+            {
+                response.OffsetForTime = found.Value;
+            }
+        }
+
+        if (request.CountMessages)
+        {
+            response.Messages = (await groups().CountMessagesAsync(partition, offsets.HighWatermark, cancellationToken)).OrRefuse(partitions, partition);
+        }
+
+        return response;
+    }
+
+    public async ValueTask<Result<V1.DeleteMessagesResponse>> DeleteMessagesAsync(V1.DeleteMessagesRequest request, CancellationToken cancellationToken)
+    {
+        if (request is { HasBeforeOffset: true, BeforeOffset: < 0 })
+        {
+            throw Refusal.Of(new Error(ErrorCode.InvalidArgument,
+                $"before_offset is {request.BeforeOffset}; use 0 or more, or omit it to delete all messages"));
+        }
+
+        (TopicImage topic, TopicPartition partition) = PartitionLookup.Find(topics, request.Topic, request.Partition).OrRefuse();
+        return (await removal.DeleteAsync(request, topic, partition, request.HasBeforeOffset ? new Offset(request.BeforeOffset) : Offset.None, cancellationToken)).OrRefuse(partitions, partition);
+    }
+}

@@ -1,0 +1,39 @@
+using GoQueue.Core;
+using GoQueue.Server.Configuration;
+using GoQueue.Server.Protocols.Calls;
+using GoQueue.Server.Protocols.Connections;
+using GoQueue.Server.Protocols.Kafka;
+using GoQueue.Server.Protocols.OpenApi;
+using GoQueue.Server.Protocols.Rest;
+using GoQueue.Server.Protocols.WebConsole;
+using Microsoft.AspNetCore.ResponseCompression;
+
+namespace GoQueue.Server.Protocols;
+
+internal static class ProtocolServices
+{
+    /// <summary>Registers the call table and the shared parts of REST, OpenAPI, Kafka and the web console.</summary>
+    public static void AddProtocols(this IServiceCollection services, ServerOptions options)
+    {
+        services.AddSingleton<CallTable>();
+        services.AddSingleton<RestContext>();
+        services.AddSingleton<LongPolls>();
+        services.AddSingleton(all => new BodyMemory(options.Http, all.GetRequiredService<MemoryBudget>()));
+        services.AddSingleton(all => new OpenConnections(options.Http, all.GetRequiredService<TimeProvider>()));
+        services.AddSingleton<HttpMetrics>();
+        services.AddSingleton<HttpFrontDoor>();
+        services.AddSingleton<BrowserGuard>();
+        services.AddSingleton<KafkaPorts>();
+        services.AddSingleton<KafkaDoor>();
+        services.AddSingleton<ConsoleFiles>();
+        services.AddSingleton<ConsoleDoor>();
+        services.AddRouting();
+        services.AddDocumentation();
+        services.AddResponseCompression(static compression =>
+        {
+            compression.EnableForHttps = true;
+            compression.Providers.Add<GzipCompressionProvider>();
+            compression.MimeTypes = ["application/json"];
+        });
+    }
+}
