@@ -1,5 +1,5 @@
-using System.Collections.Concurrent;
 using System.Text;
+using GoQueue.Broker.Maintenance;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Topics;
 using GoQueue.Broker.Transactions;
@@ -18,7 +18,9 @@ internal sealed class DeadLetters(IMetadataLog metadata, ITopicRequests topics, 
     private const int HeaderRoom = 16 << 10;
 
     private readonly Dictionary<TopicId, Task<Result<TopicImage>>> making = [];
-    private readonly ConcurrentDictionary<TopicPartition, DeadLetterLane> lanes = new();
+    private readonly PrunedMap<TopicPartition, DeadLetterLane> lanes = new((id, lane) => !metadata.Image.TryGetPartition(id, out _));
+
+    internal int PartitionCount => lanes.Count;
 
     public async ValueTask<Error> MoveAsync(ILeaderPartition source, GivenUp messages)
     {

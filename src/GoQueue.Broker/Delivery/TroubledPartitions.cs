@@ -1,4 +1,4 @@
-using System.Collections.Concurrent;
+using GoQueue.Broker.Maintenance;
 using GoQueue.Core;
 
 namespace GoQueue.Broker.Delivery;
@@ -8,23 +8,9 @@ internal sealed class TroubledPartitions(TimeProvider time)
 {
     private static readonly TimeSpan Rest = TimeSpan.FromMilliseconds(500);
 
-    private readonly ConcurrentDictionary<TopicPartition, long> since = new();
+    private readonly PrunedMap<TopicPartition, long> since = new((_, at) => time.GetElapsedTime(at) >= Rest);
 
-    public void Add(TopicPartition partition) => since[partition] = time.GetTimestamp();
+    public void Add(TopicPartition partition) => since.Set(partition, time.GetTimestamp());
 
-    public bool Contains(TopicPartition partition)
-    {
-        if (!since.TryGetValue(partition, out long at))
-        {
-            return false;
-        }
-
-        bool isOver = time.GetElapsedTime(at) >= Rest;
-        if (isOver)
-        {
-            since.TryRemove(new KeyValuePair<TopicPartition, long>(partition, at));
-        }
-
-        return !isOver;
-    }
+    public bool Contains(TopicPartition partition) => since.TryGetValue(partition, out long at) && time.GetElapsedTime(at) < Rest;
 }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using GoQueue.Broker.Maintenance;
 using GoQueue.Broker.Replication;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
@@ -24,7 +25,7 @@ internal sealed partial class PartitionTable
     private const string IncomingSuffix = ".incoming";
 
     private readonly ConcurrentQueue<TopicPartition> beginningAnew = new();
-    private readonly Dictionary<TopicPartition, TimeSpan> reported = [];
+    private readonly PrunedMap<TopicPartition, TimeSpan> reported = new((_, at) => environment.Time.GetElapsedTime(0) - at >= reportPause);
     private readonly SortedDictionary<TopicPartition, TimeSpan> strays = []; // since when
     private readonly Lock reportGate = new();
     private TimeSpan starvedAt;
@@ -53,7 +54,7 @@ internal sealed partial class PartitionTable
                 bool isDue = !reported.TryGetValue(id, out TimeSpan last) || Now - last >= reportPause;
                 if (counts && isDue)
                 {
-                    reported[id] = Now;
+                    reported.Set(id, Now);
                     due.Add(id);
                 }
             }

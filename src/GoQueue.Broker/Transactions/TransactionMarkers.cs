@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Maintenance;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Transactions.Operations;
 using GoQueue.Core;
@@ -24,7 +25,7 @@ internal sealed class TransactionMarkers(IMetadataLog metadata, TransactionLog l
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(250);
 
     private readonly ConcurrentDictionary<TransactionId, Task> underWay = new();
-    private readonly ConcurrentDictionary<TopicPartition, MarkerLane> lanes = new();
+    private readonly PrunedMap<TopicPartition, MarkerLane> lanes = new((id, lane) => !metadata.Image.TryGetPartition(id, out _));
     private readonly ConcurrentDictionary<TopicId, bool> restored = new(); // being told what they missed
 
     /// <summary>Completes when every partition has its marker, or this node stops. Never fails.</summary>
@@ -117,7 +118,7 @@ internal sealed class TransactionMarkers(IMetadataLog metadata, TransactionLog l
             Error refused = await lane.SendAsync(order);
             if (!metadata.Image.TryGetPartition(partition, out _) && refused.Code is ErrorCode.UnknownTopic or ErrorCode.UnknownPartition)
             {
-                lanes.TryRemove(partition, out _);
+                lanes.Remove(partition);
                 return;
             }
 

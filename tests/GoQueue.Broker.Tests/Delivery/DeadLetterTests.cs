@@ -55,6 +55,20 @@ public sealed class DeadLetterTests
     }
 
     [Fact]
+    public async Task Deleted_topics_do_not_accumulate_dead_letter_state()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        foreach (string topic in (string[])["first", "second", "third"])
+        {
+            await broker.PublishAsync(await broker.CreateAsync(topic), Batches.Of("poison"));
+            Worker worker = new(broker.Groups, topic, topic);
+            Assert.Equal([ErrorCode.None], await worker.SettleAsync(Settlement.Reject, await worker.PollAsync()));
+            Assert.Equal(1, broker.Leader.DeadLetters.PartitionCount);
+            Assert.True((await broker.Topics.DeleteAsync(topic, CancellationToken.None)).IsOk);
+        }
+    }
+
+    [Fact]
     public async Task A_renewed_lease_holds_and_a_rejected_message_is_a_dead_letter_at_once()
     {
         await using TestBroker broker = TestBroker.Open();
