@@ -13,7 +13,7 @@ public sealed class TenantShareTests
     public TenantShareTests()
     {
         writing = new WritingTenants(time);
-        shares = new TenantShares(writing);
+        shares = new TenantShares(writing, static tenant => tenant != "deleted");
         writing.Note("loud");
     }
 
@@ -24,6 +24,17 @@ public sealed class TenantShareTests
         only.Enter(1_000_000_000);
         only.Enter(1_000_000_000);
         Assert.False(only.IsUsedUp);
+    }
+
+    [Fact]
+    public void Only_the_share_of_a_deleted_tenant_is_released()
+    {
+        TenantShare kept = shares.Of("kept");
+        TenantShare deleted = shares.Of("deleted");
+        shares.Of("new");
+
+        Assert.Same(kept, shares.Of("kept"));
+        Assert.NotSame(deleted, shares.Of("deleted"));
     }
 
     [Fact]

@@ -15,7 +15,7 @@ internal sealed class QuotaGate(IMetadataView metadata, Func<IQuotas?> quotas, W
     /// <summary>Response header: for how many milliseconds the request was held back.</summary>
     public const string Header = "goqueue-throttle-ms";
 
-    private readonly TenantShares shares = new(writing);
+    private readonly TenantShares shares = new(writing, tenant => metadata.Image.Tenants.Contains(tenant));
 
     public bool IsOn => metadata.Image.Quotas.Count > 0;
 

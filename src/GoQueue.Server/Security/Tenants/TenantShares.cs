@@ -1,4 +1,4 @@
-using System.Collections.Concurrent;
+using GoQueue.Broker.Maintenance;
 using GoQueue.Broker.Quotas;
 
 namespace GoQueue.Server.Security.Tenants;
@@ -7,9 +7,9 @@ namespace GoQueue.Server.Security.Tenants;
 /// Keeps a tenant that publishes as fast as it can from making others wait, also without a quota. While one tenant writes alone, only its streams have bounds. While several do, each has little under way
 /// on this node, so that little is in front of what another one sends. Counts batches, not messages. Any thread.
 /// </summary>
-internal sealed class TenantShares(WritingTenants writing)
+internal sealed class TenantShares(WritingTenants writing, Func<string, bool> tenantExists)
 {
-    private readonly ConcurrentDictionary<string, TenantShare> shares = new(StringComparer.Ordinal);
+    private readonly PrunedMap<string, TenantShare> shares = new((tenant, _) => !tenantExists(tenant));
 
     /// <summary>What one tenant may have under way beside others: a batch of the usual size for each processor.</summary>
     public static long Bytes { get; } = 65_536L * Environment.ProcessorCount;
