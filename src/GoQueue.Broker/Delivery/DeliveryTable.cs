@@ -97,16 +97,24 @@ internal sealed class DeliveryTable(DeliveryServices services)
         }
     }
 
-    /// <param name="delivery">Null: whichever there is.</param>
-    private void Drop((TopicPartition Partition, GroupId Group) key, GroupDelivery? delivery = null)
+    /// <summary>Drops the delivery unless it belongs to a newer epoch, which has already loaded the caller's change from the log.</summary>
+    private void DropUpTo((TopicPartition Partition, GroupId Group) key, LeaderEpoch epoch)
     {
-        if (delivery is null ? deliveries.TryRemove(key, out delivery) : deliveries.TryRemove(new KeyValuePair<(TopicPartition, GroupId), GroupDelivery>(key, delivery)))
+        while (deliveries.TryGetValue(key, out GroupDelivery? delivery) && delivery.Leadership <= epoch)
+        {
+            Drop(key, delivery);
+        }
+    }
+
+    private void Drop((TopicPartition Partition, GroupId Group) key, GroupDelivery delivery)
+    {
+        if (deliveries.TryRemove(new KeyValuePair<(TopicPartition, GroupId), GroupDelivery>(key, delivery)))
         {
             delivery.Abandon();
         }
     }
 
-    private async ValueTask<OperationReply> LeaseAsync(ILeaderPartition partition, LeaseRequest request)
+    internal async ValueTask<OperationReply> LeaseAsync(ILeaderPartition partition, LeaseRequest request)
     {
         if (!(await OpenAsync(partition, request.Group, request.Start, request.Epoch, request.Order)).TryGet(out GroupDelivery? delivery, out Error refused))
         {
@@ -173,7 +181,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
             : SettleReply.Of(outcomes);
     }
 
-    private async ValueTask<OperationReply> CommitAsync(ILeaderPartition partition, PositionOrder order, ProducerIdentity? transaction)
+    internal async ValueTask<OperationReply> CommitAsync(ILeaderPartition partition, PositionOrder order, ProducerIdentity? transaction)
     {
         if (!(await OpenAsync(partition, order.Group, GroupStart.Earliest, order.Epoch)).TryGet(out GroupDelivery? delivery, out Error refused))
         {
@@ -183,7 +191,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
         Error committed = await delivery.CommitAsync(order, transaction);
         if (order.IsReset)
         {
-            Drop((partition.Partition, order.Group));
+            DropUpTo((partition.Partition, order.Group), delivery.Leadership);
         }
 
         return committed.Code == ErrorCode.None ? OperationReply.Of(default) : OperationReply.Refused(committed);
@@ -252,8 +260,9 @@ internal sealed class DeliveryTable(DeliveryServices services)
 
     private async ValueTask<OperationReply> ForgetAsync(ILeaderPartition partition, GroupId group)
     {
-        PublishReceipt forgotten = await partition.AppendStateAsync(CursorRecords.Closed(group, UnixMillis.From(services.Time)), partition.LeadingEpoch);
-        Drop((partition.Partition, group));
+        LeaderEpoch leadership = partition.LeadingEpoch;
+        PublishReceipt forgotten = await partition.AppendStateAsync(CursorRecords.Closed(group, UnixMillis.From(services.Time)), leadership);
+        DropUpTo((partition.Partition, group), leadership);
         return forgotten.IsOk ? OperationReply.Of(default) : OperationReply.Refused(forgotten.Error);
     }
 
@@ -284,9 +293,13 @@ internal sealed class DeliveryTable(DeliveryServices services)
         found.Leases.Counted = (consumer, change) => services.Consumers.Add(group, consumer, change);
         GroupDelivery fresh = new(group, found.Leases, partition, leadership, services) { Before = found.Before, MayBegin = found.Leases.Next > partition.LogStart }; // who has begun need not ask again
         GroupDelivery? replaced = null;
-        GroupDelivery used = deliveries.AddOrUpdate(key, fresh, (_, other) => (replaced = Fits(other) ? null : other) is null ? other : fresh);
+        GroupDelivery used = deliveries.AddOrUpdate(key, fresh, (_, other) => (replaced = Fits(other) || other.Leadership > leadership ? null : other) is null ? other : fresh);
         replaced?.Abandon();
-        return used;
+
+        // The epoch can end while the state is loaded. Replacing the delivery of a newer epoch would discard its leases.
+        return used.Leadership == leadership
+            ? used
+            : new Error(ErrorCode.NotLeader, $"leader epoch {leadership} of partition {partition.Partition} has ended");
 
         // One that was opened to settle or to describe may not know of the order, and has leased nothing.
         bool Fits(GroupDelivery delivery) => delivery.Leadership == leadership && (order is null || delivery.IsOrdered == isOrdered);
