@@ -1,5 +1,4 @@
 using GoQueue.Metadata.Access;
-using GoQueue.Server.Api.Access;
 using GoQueue.Server.Observability;
 using GoQueue.Server.Protocols.Calls;
 using V1 = GoQueue.Contracts.V1;

@@ -1,4 +1,3 @@
-using GoQueue.Server.Api.Access;
 using GoQueue.Server.Protocols.OpenApi;
 using static GoQueue.Server.Protocols.OpenApi.CommonDocs;
 using V1 = GoQueue.Contracts.V1;

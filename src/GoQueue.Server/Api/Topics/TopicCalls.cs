@@ -7,7 +7,7 @@ namespace GoQueue.Server.Api.Topics;
 
 /// <summary>The calls that manage topics.</summary>
 internal sealed class TopicCalls(
-    GoQueueService topics,
+    TopicService topics,
     TopicDeletion deletion,
     TopicEndpoints rest,
     TopicStatsCall stats,
@@ -15,7 +15,7 @@ internal sealed class TopicCalls(
 {
     public static void AddServices(IServiceCollection services)
     {
-        services.AddSingleton<GoQueueService>();
+        services.AddSingleton<TopicService>();
         services.AddSingleton<TopicDeletion>();
         services.AddSingleton<TopicEndpoints>();
         services.AddSingleton<TopicStatsCall>();

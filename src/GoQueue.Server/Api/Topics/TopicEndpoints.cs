@@ -12,7 +12,7 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Api.Topics;
 
 /// <summary>The REST adapters of the topic calls. Their JSON differs from the protobuf messages, and they support ETags.</summary>
-internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, GoQueueService service, TopicChanges changes, TopicDeletion deletion)
+internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, TopicService service, TopicChanges changes, TopicDeletion deletion)
 {
     public async Task CreateAsync(HttpContext context)
     {

@@ -2,7 +2,7 @@ using System.Text.Json;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Protocols.Rest;
 
-namespace GoQueue.Server.Api.Access;
+namespace GoQueue.Server.Api.Node;
 
 /// <summary><c>GET /v1/admin/audit</c>: the newest lines of this node's audit log, which has what was asked of this node.</summary>
 internal sealed class AuditEndpoint(AccessOptions options)

@@ -11,7 +11,7 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Api.Topics;
 
 /// <summary>The handlers of the topic calls.</summary>
-internal sealed class GoQueueService(ITopicRequests topics, Func<IDeletedTopicRequests> deleted, TopicChanges changes, MetadataPoll metadata, AccessGate access)
+internal sealed class TopicService(ITopicRequests topics, Func<IDeletedTopicRequests> deleted, TopicChanges changes, MetadataPoll metadata, AccessGate access)
 {
     public async ValueTask<Result<V1.CreateTopicResponse>> CreateTopicAsync(V1.CreateTopicRequest request, HttpContext http, CancellationToken cancellationToken)
     {

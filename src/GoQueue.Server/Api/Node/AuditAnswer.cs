@@ -1,6 +1,6 @@
 using System.ComponentModel;
 
-namespace GoQueue.Server.Api.Access;
+namespace GoQueue.Server.Api.Node;
 
 /// <summary>Answer of GET /v1/admin/audit.</summary>
 internal sealed record AuditAnswer
