@@ -1,7 +1,6 @@
 using System.Net.Security;
 using System.Security.Authentication;
 using GoQueue.Certificates;
-using GoQueue.Server.Protocols.Connections;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 
@@ -9,7 +8,7 @@ namespace GoQueue.Server.Configuration.Credentials;
 
 /// <summary>
 /// TLS for clients. Every connection takes the newest certificate. With authorities for clients, a certificate that a request brings
-/// (<see cref="ConnectionInfo.ClientCertificate"/>) was made by one of them and is valid; <see cref="ClientDoor"/> keeps out anything else.
+/// (<see cref="ConnectionInfo.ClientCertificate"/>) was made by one of them and is valid; <see cref="Protocols.Connections.ClientDoor"/> keeps out anything else.
 /// </summary>
 /// <param name="source">The certificate of this side, and the authorities for clients.</param>
 /// <param name="isCertificateRequired">Clients without a certificate are refused, too.</param>

@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
-using GoQueue.Server.Api.Publishing.Rest;
 using Grpc.Core;
 
 namespace GoQueue.Server.Protocols.Grpc;
