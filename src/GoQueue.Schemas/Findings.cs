@@ -1,70 +1,95 @@
-using System.Runtime.CompilerServices;
-
 namespace GoQueue.Schemas;
 
 /// <summary>
-/// Comparing schemas that contain themselves (S5): a pair that is being compared, or was, counts as compatible, and the whole is repeated until no more pairs turn out not to be. A single such pass could
-/// hide one behind another. What it may cost is bounded.
+/// Compares recursive schemas in bounded time (S5). A pair that is still being compared is assumed to be compatible. If such an
+/// assumption turns out to be wrong, the compatible results that may depend on it are discarded.
 /// </summary>
 internal sealed class Findings
 {
     public const int MaxCount = 20;
 
-    private const int MaxSteps = 50_000;
+    private const int MaxReasonLength = 1000;
 
-    private readonly Dictionary<string, IReadOnlyList<string>> broken = [];
-    private readonly HashSet<string> assumed = [];
-    private int steps;
+    /// <summary>The cost of comparing one pair, in validation steps.</summary>
+    private const int StepCost = 64;
 
-    private bool IsExhausted => steps > MaxSteps;
+    private const int MinSteps = 150_000;
 
-    /// <summary>The reasons that hold when all pairs are known.</summary>
-    public static IReadOnlyList<string> Of(Func<Findings, IReadOnlyList<string>> compare)
+    private readonly Dictionary<object, IReadOnlyList<string>> results = [];
+    private readonly HashSet<object> reused = [];
+    private readonly Stack<object> compatible = [];
+
+    private Findings(long schemaLength) => Budget = PayloadCheck.WithBudget(StepCost * (MinSteps + (schemaLength / 2)));
+
+    /// <summary>The remaining work. Validation of listed values and pattern matching are charged to it as well.</summary>
+    public PayloadCheck Budget { get; }
+
+    /// <summary>Runs a comparison with a work limit that is linear in the total length of the schemas.</summary>
+    public static IReadOnlyList<string> Of(long schemaLength, Func<Findings, IReadOnlyList<string>> compare)
     {
-        Findings findings = new();
-        while (true)
+        try
         {
-            int before = findings.broken.Count;
-            findings.assumed.Clear();
+            Findings findings = new(schemaLength);
             IReadOnlyList<string> reasons = compare(findings);
-            if (findings.IsExhausted)
-            {
-                return ["the schemas are nested too deeply or have too many alternatives to be compared; simplify them"];
-            }
-
-            if (findings.broken.Count == before)
-            {
-                return reasons;
-            }
+            findings.Step();
+            return reasons;
+        }
+        catch (Exception limit) when (limit is NotSupportedException or InsufficientExecutionStackException)
+        {
+            return ["the schemas are nested too deeply or have too many alternatives to be compared; simplify them"];
         }
     }
+
+    /// <summary>Removes the middle of a long path or reason, which would otherwise grow with each level of nesting.</summary>
+    public static string Shorten(string text) =>
+        text.Length <= MaxReasonLength ? text : $"{text.AsSpan(0, MaxReasonLength / 3)}...{text.AsSpan(text.Length - (MaxReasonLength / 2))}";
 
     /// <summary>Compares two things that may contain themselves.</summary>
-    public IReadOnlyList<string> Pair(string pair, Func<IReadOnlyList<string>> compare)
+    public IReadOnlyList<string> Pair(object pair, Func<IReadOnlyList<string>> compare)
     {
-        if (broken.TryGetValue(pair, out IReadOnlyList<string>? known))
+        if (!results.TryAdd(pair, []))
         {
-            return known;
+            Spend(4);
+            reused.Add(pair);
+            return results[pair];
         }
 
-        if (!assumed.Add(pair) || !Step())
-        {
-            return [];
-        }
-
+        Step();
+        int independent = compatible.Count;
         IReadOnlyList<string> reasons = compare();
-        if (reasons.Count > 0)
+        if (reasons.Count == 0)
         {
-            broken[pair] = [.. reasons.Take(MaxCount)];
+            compatible.Push(pair);
+            return reasons;
         }
 
-        return reasons;
+        while (compatible.Count > independent && reused.Contains(pair))
+        {
+            results.Remove(compatible.Pop());
+        }
+
+        Spend(reasons.Take(MaxCount).Sum(static reason => reason.Length / 8));
+        return results[pair] = [.. reasons.Take(MaxCount)];
     }
 
-    /// <summary>False when no more may be done; the result is thrown away then.</summary>
-    public bool Step()
+    public void Step() => Spend(StepCost);
+
+    /// <exception cref="NotSupportedException">The work limit or the end of the stack has been reached.</exception>
+    public void Spend(int steps)
     {
-        steps = RuntimeHelpers.TryEnsureSufficientExecutionStack() ? steps + 1 : MaxSteps + 1;
-        return !IsExhausted;
+        if (!Budget.Spend(steps) || !Budget.Step())
+        {
+            throw new NotSupportedException(Budget.Reason);
+        }
+    }
+
+    /// <summary>Charges for each item when it is enumerated.</summary>
+    public IEnumerable<T> Metered<T>(IEnumerable<T> items)
+    {
+        foreach (T item in items)
+        {
+            Spend(3);
+            yield return item;
+        }
     }
 }

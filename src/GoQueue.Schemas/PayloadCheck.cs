@@ -9,13 +9,16 @@ namespace GoQueue.Schemas;
 /// </summary>
 public sealed class PayloadCheck
 {
+    /// <summary>Reading this many bytes costs one step.</summary>
+    internal const int BytesPerStep = 32;
+
     private const int StepsAtLeast = 100_000;
 
     [ThreadStatic]
     private static PayloadCheck? kept;
 
     private readonly List<string> path = [];
-    private int stepsLeft;
+    private long stepsLeft;
 
     private PayloadCheck()
     {
@@ -25,7 +28,15 @@ public sealed class PayloadCheck
     public string Reason { get; private set; } = string.Empty;
 
     /// <summary>Where, as a JSON pointer.</summary>
-    public string Path => path.Count == 0 ? "/" : string.Concat(Enumerable.Reverse(path).Select(static part => "/" + part));
+    public string Path => path.Count == 0 ? "/" : string.Concat(PathSegments.Select(static part => "/" + part));
+
+    internal IEnumerable<string> PathSegments => Enumerable.Reverse(path);
+
+    /// <summary>If no alternative of <c>anyOf</c> matches, reports the error of the alternative that is meant for the value's type.</summary>
+    internal bool ExplainsAlternatives { get; set; }
+
+    /// <summary>The time spent so far on patterns that cannot be matched in linear time.</summary>
+    internal TimeSpan BacktrackingTime { get; set; }
 
     internal bool HasGivenUp { get; private set; }
 
@@ -40,13 +51,27 @@ public sealed class PayloadCheck
         check.Reason = string.Empty;
         check.IsReporting = true;
         check.HasGivenUp = false;
-        check.stepsLeft = (int)Math.Min(int.MaxValue, StepsAtLeast + (64L * payloadLength));
+        check.stepsLeft = StepsAtLeast + (64L * payloadLength);
+        check.ExplainsAlternatives = false;
+        check.BacktrackingTime = TimeSpan.Zero;
         return check;
     }
 
-    internal bool Step() => !HasGivenUp
-        && (--stepsLeft >= 0 || GiveUp("validation takes too many steps because the schema nests alternatives"))
+    /// <summary>Creates a check that is independent of the thread's own and only limits work.</summary>
+    internal static PayloadCheck WithBudget(long steps) => new() { stepsLeft = steps };
+
+    internal bool Spend(long steps) => !HasGivenUp
+        && ((stepsLeft -= steps) >= 0 || GiveUp("validation takes too many steps because the schema nests alternatives"));
+
+    internal bool Step() => Spend(1)
         && (RuntimeHelpers.TryEnsureSufficientExecutionStack() || GiveUp("the value is nested too deeply"));
+
+    /// <summary>Returns the reason of a failure and clears its path, for a caller that tracks locations itself.</summary>
+    internal string TakeReason()
+    {
+        path.Clear();
+        return Reason;
+    }
 
     /// <summary>Always false.</summary>
     internal bool Fail(string reason)

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 using GoQueue.Core;
 
@@ -8,12 +9,15 @@ namespace GoQueue.Schemas;
 /// <summary>A schema that was understood. Immutable; any thread may use it.</summary>
 public abstract class SchemaDocument
 {
+    private readonly long lengthWithReferences;
+
     /// <param name="text">To be kept and shown.</param>
     /// <param name="canonical">The same for texts that differ only in how they are laid out.</param>
     private protected SchemaDocument(SchemaSource source, string text, string canonical)
     {
         Type = source.Type;
         Text = text;
+        lengthWithReferences = text.Length + source.Closure().Sum(static reference => (long)reference.Source.Text.Length);
         StringBuilder identity = new($"{(int)source.Type}\n{canonical}");
         foreach (ReferencedSchema reference in source.References)
         {
@@ -38,11 +42,16 @@ public abstract class SchemaDocument
     {
         try
         {
-            return writer.Type != Type ? [$"the writer's schema type is {writer.Type}, but the reader expects {Type}"] : [.. Compare(writer).Distinct().Take(Findings.MaxCount)];
+            return writer.Type != Type ? [$"the writer's schema type is {writer.Type}, but the reader expects {Type}"]
+                : [.. Findings.Of(lengthWithReferences + writer.lengthWithReferences, findings => Compare(writer, findings)).Distinct().Take(Findings.MaxCount)];
         }
         catch (RegexMatchTimeoutException late)
         {
             return [$"the pattern {late.Pattern} takes too long; simplify it"];
+        }
+        catch (JsonException invalid)
+        {
+            return [$"the schemas cannot be compared: {invalid.Message}"];
         }
     }
 
@@ -59,5 +68,5 @@ public abstract class SchemaDocument
 
     private protected abstract bool Fits(ReadOnlySpan<byte> payload, bool isFramed, PayloadCheck check);
 
-    private protected abstract IReadOnlyList<string> Compare(SchemaDocument writer);
+    private protected abstract IReadOnlyList<string> Compare(SchemaDocument writer, Findings findings);
 }

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using GoQueue.Core;
 using GoQueue.Schemas.AvroSchemas;
 using GoQueue.Schemas.JsonSchemas;
@@ -10,9 +11,19 @@ public static class SchemaParser
     /// <summary>Longest text. What is longer is refused before anybody looks at it.</summary>
     public const int MaxTextLength = 1 << 20;
 
+    private static readonly char[] Padding = ['\uFEFF', ' ', '\t', '\r', '\n'];
+
     /// <summary>Codes: <see cref="ErrorCode.InvalidSchema"/>, <see cref="ErrorCode.SchemaTooLarge"/>.</summary>
     /// <param name="isNormalized">The order of properties does not make another schema.</param>
-    public static Result<SchemaDocument> Parse(SchemaSource source, bool isNormalized = false)
+    public static Result<SchemaDocument> Parse(SchemaSource source, bool isNormalized = false) => Parse(source, isNormalized, isStored: false);
+
+    /// <summary>
+    /// Parses a schema that a registry has already accepted. Tolerates the mistakes that earlier releases did not detect, such as an
+    /// invalid Avro default, because stored messages still refer to such schemas.
+    /// </summary>
+    public static Result<SchemaDocument> ParseStored(SchemaSource source, bool isNormalized = false) => Parse(source, isNormalized, isStored: true);
+
+    private static Result<SchemaDocument> Parse(SchemaSource source, bool isNormalized, bool isStored)
     {
         if (source.Text.Length > MaxTextLength)
         {
@@ -24,16 +35,23 @@ public static class SchemaParser
             return new Error(ErrorCode.InvalidSchema, $"the schema is {source.Type}, its reference '{other.Reference.Name}' is {other.Source.Type}");
         }
 
-        source = source with { Text = source.Text.Trim('\uFEFF', ' ', '\t', '\r', '\n') };
+        int firstLine = 1 + source.Text.AsSpan(0, Math.Max(0, source.Text.AsSpan().IndexOfAnyExcept(Padding))).Count('\n');
+        source = source with { Text = source.Text.Trim(Padding) };
         try
         {
             return source.Type switch
             {
-                SchemaType.Avro => AvroDocument.Parse(source, isNormalized),
-                SchemaType.Json => JsonSchemaDocument.Parse(source, isNormalized),
-                SchemaType.Protobuf => ProtobufDocument.Parse(source),
+                SchemaType.Avro => AvroDocument.Parse(source, isNormalized, isStored),
+                SchemaType.Json => JsonSchemaDocument.Parse(source, isNormalized, isStored),
+                SchemaType.Protobuf => ProtobufDocument.Parse(source, firstLine),
                 _ => throw new InvariantViolationException($"schemas of type {source.Type} have no parser"),
             };
+        }
+        catch (JsonException syntax) when (syntax.LineNumber is { } line)
+        {
+            // The runtime counts lines from zero and appends advice that is meant for programmers.
+            string cause = syntax.Message.Split([" LineNumber:", " which is not supported in this mode"], StringSplitOptions.None)[0];
+            return Invalid(source.Type, $"line {firstLine + line}: {cause}");
         }
         catch (Exception wrong) when (wrong is not (InvariantViolationException or OutOfMemoryException))
         {

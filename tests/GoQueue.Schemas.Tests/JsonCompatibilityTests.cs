@@ -78,6 +78,28 @@ public sealed class JsonCompatibilityTests
         Assert.Empty(OfJson(other).WhyCannotRead(OfJson(one)));
     }
 
+    [Theory]
+    [InlineData("'unevaluatedProperties':false,'allOf':[{'properties':{*}}]", "", "'a':{'type':'null'}")]
+    [InlineData("'unevaluatedProperties':false,'if':{'required':['a']},'then':{'properties':{'a':{}*}}", "", ",'b':{'type':'null'}")]
+    [InlineData("'unevaluatedProperties':{'type':'*'}", "integer", "number")]
+    [InlineData("'unevaluatedItems':false,'prefixItems':[{}*]", "", ",{'type':'null'}")]
+    [InlineData("'contains':{'type':'null'},'minContains':*", "2", "1")]
+    [InlineData("'contains':{'type':'null'},'maxContains':*", "1", "2")]
+    [InlineData("'dependentSchemas':{'a':{'$ref':'#/$defs/d'}},'$defs':{'d':{'maxProperties':*}}", "1", "2")]
+    [InlineData("'if':{'type':'string'},'then':{'$ref':'#/$defs/d'},'$defs':{'d':{'maxLength':*}}", "1", "2")]
+    [InlineData("'items':{'$dynamicRef':'#d'},'$defs':{'d':{'$dynamicAnchor':'d','type':'*'}}", "integer", "number")]
+    [InlineData("'additionalProperties':false,'patternProperties':{'^a':{}*}", "", ",'^b':{'type':'null'}")]
+    [InlineData("'*':[{'required':['a']},{'required':['b']}]", "oneOf", "anyOf")]
+    [InlineData("'maximum':*", "1e300", "1e301")]
+    public void Keywords_of_2020_12_are_compared_by_their_meaning(string keywords, string narrow, string wide)
+    {
+        SchemaDocument before = OfJson(Modern(keywords.Replace("*", narrow)));
+        SchemaDocument after = OfJson(Modern(keywords.Replace("*", wide)));
+
+        Assert.Empty(after.WhyCannotRead(before));
+        Assert.NotEmpty(before.WhyCannotRead(after));
+    }
+
     [Fact]
     public void Another_type_is_incompatible_both_ways()
     {

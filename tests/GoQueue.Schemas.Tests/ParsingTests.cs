@@ -82,6 +82,31 @@ public sealed class ParsingTests
             Reference(SchemaType.Protobuf, "money.proto", "syntax = \"proto3\"; package shop; message Money { int64 cents = 1; }")).IsOk);
     }
 
+    [Theory]
+    [InlineData("confluent/meta", "string a = 1 [(confluent.field_meta) = { tags: [\"PII\"] }]")]
+    [InlineData("confluent/type/decimal", "confluent.type.Decimal a = 1")]
+    [InlineData("confluent/type/variant", "confluent.type.Variant a = 1")]
+    [InlineData("google/type/decimal", "google.type.Decimal a = 1")]
+    [InlineData("google/type/interval", "google.type.Interval a = 1")]
+    [InlineData("google/type/phone_number", "google.type.PhoneNumber a = 1")]
+    [InlineData("google/type/money", "google.type.Money a = 1")]
+    public void Built_in_imports_need_no_reference(string path, string field)
+    {
+        SchemaDocument schema = OfProto($"import \"{path}.proto\"; message A {{ {field}; }}");
+
+        Assert.Equal(schema.Fingerprint, Parse(SchemaType.Protobuf, schema.Serialized).Value.Fingerprint);
+    }
+
+    [Fact]
+    public void A_reference_replaces_a_built_in_import() => Assert.True(Parse(
+        SchemaType.Protobuf,
+        "syntax = \"proto3\"; import \"confluent/meta.proto\"; message A { Own a = 1; }",
+        Reference(SchemaType.Protobuf, "confluent/meta.proto", "syntax = \"proto3\"; message Own {}")).IsOk);
+
+    [Fact]
+    public void A_file_with_only_enums_is_a_schema_that_no_payload_matches() =>
+        Assert.NotNull(OfProto("enum State { UNKNOWN = 0; }").WhyNot([0], isFramed: true));
+
     /// <summary>The .NET client registers the descriptor of its generated code, others the text.</summary>
     [Fact]
     public void A_descriptor_is_the_same_schema_as_its_text()

@@ -1,3 +1,4 @@
+using System.Text;
 using GoQueue.Core;
 
 namespace GoQueue.Schemas.Tests;
@@ -5,6 +6,13 @@ namespace GoQueue.Schemas.Tests;
 internal static class Sample
 {
     public static SchemaDocument OfJson(string text) => Parse(SchemaType.Json, text).Value;
+
+    /// <summary>Replaces single quotes, which keep JSON in test data readable.</summary>
+    public static string Quoted(string text) => text.Replace('\'', '"');
+
+    public static string Modern(string keywords) => Quoted($"{{'$schema':'https://json-schema.org/draft/2020-12/schema',{keywords}}}");
+
+    public static bool IsValid(SchemaDocument schema, string payload) => schema.WhyNot(Encoding.UTF8.GetBytes(payload), isFramed: false) is null;
 
     public static SchemaDocument OfAvro(string text) => Parse(SchemaType.Avro, text).Value;
 

@@ -28,7 +28,7 @@ internal sealed class SchemaDocuments
             return known.Document;
         }
 
-        Result<SchemaDocument> parsed = Resolve(registry, schema.Type, schema.Text, schema.References).TryGet(out SchemaSource? source, out Error error) ? SchemaParser.Parse(source) : error;
+        Result<SchemaDocument> parsed = Resolve(registry, schema.Type, schema.Text, schema.References).TryGet(out SchemaSource? source, out Error error) ? SchemaParser.ParseStored(source) : error;
         if (parsed.IsOk)
         {
             Keep(schema.Fingerprint, parsed.Value);

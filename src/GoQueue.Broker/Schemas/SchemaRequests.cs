@@ -37,7 +37,7 @@ internal sealed class SchemaRequests(BrokerEnvironment environment, IMetadataLog
 
         for (int tries = 0; tries < MaxTries; tries++)
         {
-            if (!(await OpenAsync(draft, cancellationToken)).TryGet(out (SchemaRegistry Registry, SchemaDocument Document) now, out Error invalid))
+            if (!(await OpenAsync(subject, draft, cancellationToken)).TryGet(out (SchemaRegistry Registry, SchemaDocument Document) now, out Error invalid))
             {
                 return invalid;
             }
@@ -87,7 +87,7 @@ internal sealed class SchemaRequests(BrokerEnvironment environment, IMetadataLog
 
     public async ValueTask<Result<RegisteredSchema>> LookUpAsync(string subject, SchemaDraft draft, bool includesDeleted, CancellationToken cancellationToken)
     {
-        if (!(await OpenAsync(draft, cancellationToken)).TryGet(out (SchemaRegistry Registry, SchemaDocument Document) now, out Error invalid))
+        if (!(await OpenAsync(subject, draft, cancellationToken)).TryGet(out (SchemaRegistry Registry, SchemaDocument Document) now, out Error invalid))
         {
             return invalid;
         }
@@ -99,7 +99,7 @@ internal sealed class SchemaRequests(BrokerEnvironment environment, IMetadataLog
 
     public async ValueTask<Result<IReadOnlyList<string>>> CheckAsync(string subject, int? version, SchemaDraft draft, CancellationToken cancellationToken)
     {
-        if (!(await OpenAsync(draft, cancellationToken)).TryGet(out (SchemaRegistry Registry, SchemaDocument Document) now, out Error invalid))
+        if (!(await OpenAsync(subject, draft, cancellationToken)).TryGet(out (SchemaRegistry Registry, SchemaDocument Document) now, out Error invalid))
         {
             return invalid;
         }
@@ -154,7 +154,7 @@ internal sealed class SchemaRequests(BrokerEnvironment environment, IMetadataLog
     }
 
     /// <summary>The registry as it is now, and the draft as it reads with what is there.</summary>
-    private async ValueTask<Result<(SchemaRegistry Registry, SchemaDocument Document)>> OpenAsync(SchemaDraft draft, CancellationToken cancellationToken)
+    private async ValueTask<Result<(SchemaRegistry Registry, SchemaDocument Document)>> OpenAsync(string subject, SchemaDraft draft, CancellationToken cancellationToken)
     {
         if (!(await ReadAsync(cancellationToken)).TryGet(out SchemaRegistry? registry, out Error unsure))
         {
@@ -163,7 +163,22 @@ internal sealed class SchemaRequests(BrokerEnvironment environment, IMetadataLog
 
         return !SchemaDocuments.Resolve(registry, draft.Type, draft.Text, draft.References).TryGet(out SchemaSource? source, out Error unresolved) ? unresolved
             : SchemaParser.Parse(source, draft.IsNormalized).TryGet(out SchemaDocument? document, out Error invalid) ? (registry, document)
+            : ParseAsStored(registry, subject, source, draft.IsNormalized) is { } stored ? (registry, stored)
             : invalid;
+    }
+
+    /// <summary>
+    /// A schema that only an earlier release accepts stays usable in two cases: serializers register or look up an existing version each
+    /// time they start, and a restore imports it. Returns null in any other case.
+    /// </summary>
+    private SchemaDocument? ParseAsStored(SchemaRegistry registry, string subject, SchemaSource source, bool isNormalized)
+    {
+        registry.TryGetSubject(subject, out SubjectImage? known);
+        return SchemaParser.ParseStored(source, isNormalized).TryGet(out SchemaDocument? document, out _)
+            && (registry.ModeOf(known) == SchemaMode.Import
+                || Find(registry, known, FingerprintOf(registry, subject, document, 0), includesDeleted: true) is not null)
+            ? document
+            : null;
     }
 
     private async ValueTask<Result<MetadataOutcome>> ProposeAsync(MetadataCommand command, CancellationToken cancellationToken) =>

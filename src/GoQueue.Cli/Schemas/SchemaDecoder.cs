@@ -93,7 +93,7 @@ internal sealed class SchemaDecoder(Session session, GoQueueClient client)
         try
         {
             (SchemaDescription schema, IReadOnlyList<SchemaDescription> others) = await client.Schemas.GetWithReferencesAsync(id, session.Cancel);
-            if (SchemaParser.Parse(SourceOf(schema, others, [])).TryGet(out SchemaDocument? document, out Error broken))
+            if (SchemaParser.ParseStored(SourceOf(schema, others, [])).TryGet(out SchemaDocument? document, out Error broken))
             {
                 documents[id] = document;
             }

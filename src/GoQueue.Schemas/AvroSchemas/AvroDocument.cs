@@ -7,7 +7,7 @@ namespace GoQueue.Schemas.AvroSchemas;
 
 internal sealed class AvroDocument : SchemaDocument
 {
-    private AvroDocument(SchemaSource source, string text, string canonical, Schema root, IReadOnlyDictionary<string, IReadOnlyList<string>> aliases)
+    private AvroDocument(SchemaSource source, string text, string canonical, Schema root, IReadOnlyDictionary<string, HashSet<string>> aliases)
         : base(source, text, canonical)
     {
         Root = root;
@@ -16,21 +16,29 @@ internal sealed class AvroDocument : SchemaDocument
 
     public Schema Root { get; }
 
-    /// <summary>Former names of records, enums and fixed types, by their present one; both without namespaces, which do not count when schemas are matched.</summary>
-    public IReadOnlyDictionary<string, IReadOnlyList<string>> Aliases { get; }
+    public required AvroValidity Validity { get; init; }
 
-    public static Result<SchemaDocument> Parse(SchemaSource source, bool isNormalized)
+    /// <summary>Former names of records, enums and fixed types, by their present one; both without namespaces, which do not count when schemas are matched.</summary>
+    public IReadOnlyDictionary<string, HashSet<string>> Aliases { get; }
+
+    public static Result<SchemaDocument> Parse(SchemaSource source, bool isNormalized, bool isStored)
     {
         SchemaNames names = new();
-        Dictionary<string, IReadOnlyList<string>> aliases = [];
+        AvroValidity validity = new();
+        Dictionary<string, HashSet<string>> aliases = [];
         foreach (ReferencedSchema reference in source.Closure())
         {
-            Schema.Parse(Plain(JsonText.Parse(reference.Source.Text), aliases), names, null);
+            JsonElement referenced = JsonText.Parse(reference.Source.Text);
+            validity.Check(Schema.Parse(Plain(referenced, aliases), names, null), referenced, reference.Source.Text.Length);
         }
 
         JsonElement json = JsonText.Parse(source.Text);
         string text = JsonText.Write(json);
-        return new AvroDocument(source, text, isNormalized ? JsonText.WriteSorted(json) : text, Schema.Parse(Plain(json, aliases), names, null), aliases);
+        Schema root = Schema.Parse(Plain(json, aliases), names, null);
+        validity.Check(root, json, text.Length);
+        return validity.Errors.Count > 0 && !isStored
+            ? SchemaParser.Invalid(SchemaType.Avro, string.Join("; ", validity.Errors))
+            : new AvroDocument(source, text, isNormalized ? JsonText.WriteSorted(json) : text, root, aliases) { Validity = validity };
     }
 
     public override string ToJson(ReadOnlyMemory<byte> payload, bool isFramed) => JsonText.Write(json =>
@@ -45,21 +53,21 @@ internal sealed class AvroDocument : SchemaDocument
         return new AvroWalk(null).Read(ref from, Root) && (from.IsAtEnd || check.Fail($"{from.Rest.Length} bytes follow the value"));
     }
 
-    private protected override IReadOnlyList<string> Compare(SchemaDocument writer) => AvroComparison.Compare(this, (AvroDocument)writer);
+    private protected override IReadOnlyList<string> Compare(SchemaDocument writer, Findings findings) => AvroComparison.Compare(this, (AvroDocument)writer, findings);
 
     /// <summary>
     /// Without logical types, which change neither bytes nor compatibility, and of which the library refuses those it does not know, against the specification. Notes the aliases, which it keeps to itself.
     /// </summary>
-    private static string Plain(JsonElement schema, Dictionary<string, IReadOnlyList<string>> aliases) => JsonText.Write(json => Plain(schema, aliases, json));
+    private static string Plain(JsonElement schema, Dictionary<string, HashSet<string>> aliases) => JsonText.Write(json => Plain(schema, aliases, json));
 
-    private static void Plain(JsonElement schema, Dictionary<string, IReadOnlyList<string>> aliases, Utf8JsonWriter json)
+    private static void Plain(JsonElement schema, Dictionary<string, HashSet<string>> aliases, Utf8JsonWriter json, bool isField = false)
     {
         if (schema.ValueKind == JsonValueKind.Array)
         {
             json.WriteStartArray();
             foreach (JsonElement item in schema.EnumerateArray())
             {
-                Plain(item, aliases, json);
+                Plain(item, aliases, json, isField);
             }
 
             json.WriteEndArray();
@@ -72,16 +80,29 @@ internal sealed class AvroDocument : SchemaDocument
             return;
         }
 
+        string? type = schema.TryGetProperty("type", out JsonElement kind) && kind.ValueKind == JsonValueKind.String ? kind.GetString() : null;
+        bool isNamed = type is "record" or "error" or "enum" or "fixed";
+        if (!isField && !isNamed && json.CurrentDepth > 0 && type is not (null or "array" or "map"))
+        {
+            json.WriteStringValue(type); // The library names an undefined type only in this equivalent short form.
+            return;
+        }
+
         json.WriteStartObject();
         foreach (JsonProperty property in schema.EnumerateObject())
         {
             switch (property.Name)
             {
                 case "logicalType":
+                case "namespace" or "doc" or "aliases" when property.Value.ValueKind == JsonValueKind.Null:
                     continue;
+                case "fields" when type is "record" or "error" && HasItemOtherThan(property.Value, JsonValueKind.Object):
+                    throw new JsonException("each entry of 'fields' must be an object with a name and a type");
+                case "symbols" when type is "enum" && HasItemOtherThan(property.Value, JsonValueKind.String):
+                    throw new JsonException("each entry of 'symbols' must be a string");
                 case "type" or "fields" or "items" or "values":
                     json.WritePropertyName(property.Name);
-                    Plain(property.Value, aliases, json);
+                    Plain(property.Value, aliases, json, property.Name == "fields");
                     break;
                 default:
                     property.WriteTo(json);
@@ -90,12 +111,14 @@ internal sealed class AvroDocument : SchemaDocument
         }
 
         json.WriteEndObject();
-        bool isNamed = schema.TryGetProperty("type", out JsonElement type) && type.ValueKind == JsonValueKind.String && type.GetString() is ("record" or "error" or "enum" or "fixed");
         if (isNamed && schema.TryGetProperty("aliases", out JsonElement former) && former.ValueKind == JsonValueKind.Array && schema.TryGetProperty("name", out JsonElement name))
         {
             aliases[Unqualified(name.GetString()!)] = [.. former.EnumerateArray().Select(static alias => Unqualified(alias.GetString()!))];
         }
     }
+
+    private static bool HasItemOtherThan(JsonElement list, JsonValueKind kind) =>
+        list.ValueKind == JsonValueKind.Array && list.EnumerateArray().Any(item => item.ValueKind != kind);
 
     private static string Unqualified(string name) => name[(name.LastIndexOf('.') + 1)..];
 }

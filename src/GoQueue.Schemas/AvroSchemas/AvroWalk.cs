@@ -9,15 +9,17 @@ namespace GoQueue.Schemas.AvroSchemas;
 /// </summary>
 internal readonly struct AvroWalk(Utf8JsonWriter? json)
 {
-    public bool Read(ref PayloadReader from, Schema schema)
+    public bool Read(ref PayloadReader from, Schema? schema)
     {
         if (!from.Check.Step())
         {
             return false;
         }
 
-        switch (schema.Tag)
+        switch (schema?.Tag)
         {
+            case null:
+                return from.Check.Fail("the schema uses a type that is not defined");
             case Schema.Type.Null:
                 json?.WriteNullValue();
                 return true;

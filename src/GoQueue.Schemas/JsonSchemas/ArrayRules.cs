@@ -9,14 +9,14 @@ internal sealed record ArrayRules(IReadOnlyList<JsonRule> First, JsonRule? Rest,
 {
     public bool Check(ref Utf8JsonReader reader, PayloadCheck check)
     {
-        List<JsonElement>? seen = IsUnique ? [] : null;
+        JsonValueSet? seen = IsUnique ? new() : null;
         int count = 0;
         long contained = 0;
         while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
         {
             if (seen is not null && !IsNew(reader, seen, check))
             {
-                return check.At(count.ToString()); // compared with each before it
+                return check.At(count.ToString());
             }
 
             if (Contains is not null && JsonRule.Fits(Contains, reader, check))
@@ -39,23 +39,10 @@ internal sealed record ArrayRules(IReadOnlyList<JsonRule> First, JsonRule? Rest,
                 $"{contained} items match 'contains', {MinContains} to {MaxContains?.ToString() ?? "any number"} expected"));
     }
 
-    private static bool IsNew(Utf8JsonReader reader, List<JsonElement> seen, PayloadCheck check)
+    private static bool IsNew(Utf8JsonReader reader, JsonValueSet seen, PayloadCheck check)
     {
-        JsonElement item = JsonElement.ParseValue(ref reader);
-        foreach (JsonElement other in seen)
-        {
-            if (!check.Step())
-            {
-                return false;
-            }
-
-            if (JsonElement.DeepEquals(other, item))
-            {
-                return check.Fail("the item is a duplicate, but items must be unique");
-            }
-        }
-
-        seen.Add(item);
-        return true;
+        long start = reader.TokenStartIndex;
+        return (seen.Add(JsonElement.ParseValue(ref reader)) || check.Fail("the item is a duplicate, but items must be unique"))
+            && check.Spend(4 + ((reader.BytesConsumed - start) / 4));
     }
 }

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using GoQueue.Schemas.JsonSchemas.Patterns;
 
 namespace GoQueue.Schemas.JsonSchemas;
 
@@ -15,33 +16,78 @@ internal sealed class BoundedPattern
 
     private readonly Regex regex;
 
+    /// <summary>The larger translation, for text that <see cref="regex"/> does not match exactly. Null if there is no such text.</summary>
+    private readonly Lazy<Regex>? general;
+    private readonly bool hasWordBoundary;
+
     /// <exception cref="JsonException">It is not a pattern.</exception>
     public BoundedPattern(string pattern)
     {
         Text = pattern;
         try
         {
-            regex = Make(Translate(pattern));
+            string simple = EcmaPattern.Translate(pattern, isGeneral: false);
+            string full = EcmaPattern.Translate(pattern, isGeneral: true);
+            regex = Make(simple);
+            general = full == simple ? null : new Lazy<Regex>(() => Make(full));
+            hasWordBoundary = pattern.Contains(@"\b", StringComparison.OrdinalIgnoreCase);
         }
-        catch (ArgumentException wrong)
+        catch (Exception invalid) when (invalid is FormatException or ArgumentException)
         {
-            throw new JsonException($"'{pattern}' is not a pattern: {wrong.Message}", wrong);
+            try
+            {
+                regex = Make(TranslateDotNetSyntax(pattern));
+            }
+            catch (ArgumentException wrong)
+            {
+                // The runtime's message starts with the translated pattern and an offset into it, which the user has never seen.
+                string cause = invalid is FormatException ? invalid.Message : wrong.Message.Split(". ")[^1];
+                throw new JsonException($"'{pattern}' is not a pattern: {cause}", wrong);
+            }
         }
     }
 
     public string Text { get; }
 
     /// <exception cref="RegexMatchTimeoutException">It takes too long.</exception>
-    public bool Matches(ReadOnlySpan<char> text) => regex.IsMatch(text);
+    public bool Matches(ReadOnlySpan<char> text, PayloadCheck check)
+    {
+        bool isSimple = general is null || Ascii.IsValid(text) || !(hasWordBoundary || text.ContainsAnyInRange('\uD800', '\uDFFF'));
+        Regex chosen = isSimple ? regex : general!.Value;
+        if (!check.Spend(1 + (text.Length / PayloadCheck.BytesPerStep)))
+        {
+            return false;
+        }
+
+        if (chosen.MatchTimeout == Regex.InfiniteMatchTimeout)
+        {
+            return chosen.IsMatch(text);
+        }
+
+        // The timeout applies to one match, but a payload can contain many strings that each stay just below it.
+        long start = TimeProvider.System.GetTimestamp();
+        try
+        {
+            return check.BacktrackingTime < Patience ? chosen.IsMatch(text) : throw new RegexMatchTimeoutException();
+        }
+        catch (RegexMatchTimeoutException)
+        {
+            throw new RegexMatchTimeoutException(string.Empty, Text, Patience);
+        }
+        finally
+        {
+            check.BacktrackingTime += TimeProvider.System.GetElapsedTime(start);
+        }
+    }
 
     /// <summary>The string or name that the reader stands on.</summary>
-    public bool Matches(ref Utf8JsonReader reader)
+    public bool Matches(ref Utf8JsonReader reader, PayloadCheck check)
     {
         char[]? rented = null;
         Span<char> characters = reader.ValueSpan.Length <= 256 ? stackalloc char[256] : rented = ArrayPool<char>.Shared.Rent(reader.ValueSpan.Length);
         try
         {
-            return regex.IsMatch(characters[..reader.CopyString(characters)]);
+            return Matches(characters[..reader.CopyString(characters)], check);
         }
         finally
         {
@@ -64,7 +110,8 @@ internal sealed class BoundedPattern
         }
     }
 
-    private static string Translate(string pattern)
+    /// <summary>For patterns that are valid only in .NET, such as those with inline options.</summary>
+    private static string TranslateDotNetSyntax(string pattern)
     {
         StringBuilder text = new(pattern.Length);
         bool isInClass = false;

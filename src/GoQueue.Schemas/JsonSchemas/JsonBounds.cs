@@ -8,18 +8,30 @@ internal static class JsonBounds
     /// <summary>In draft 4 an exclusive bound is a mark on the other one.</summary>
     public static NumberBounds? Numbers(JsonPlace place)
     {
-        (decimal? minimum, decimal? above) = Limit(place, "minimum", "exclusiveMinimum");
-        (decimal? maximum, decimal? below) = Limit(place, "maximum", "exclusiveMaximum");
+        (NumberLimit? minimum, NumberLimit? above) = Limit(place, "minimum", "exclusiveMinimum");
+        (NumberLimit? maximum, NumberLimit? below) = Limit(place, "maximum", "exclusiveMaximum");
         NumberBounds bounds = new(minimum, above, maximum, below, Number(place, "multipleOf"));
-        return bounds.MultipleOf <= 0 ? throw new JsonException($"{place.Pointer}/multipleOf is not above 0")
+        return bounds.MultipleOf is { Value.Sign: <= 0 } ? throw new JsonException($"{place.Pointer}/multipleOf is not above 0")
             : bounds == new NumberBounds(null, null, null, null, null) ? null
             : bounds;
     }
 
     public static TextBounds? Texts(JsonPlace place)
     {
-        TextBounds bounds = new(Count(place, "minLength"), Count(place, "maxLength"), Pattern(place) is { } pattern ? new BoundedPattern(pattern) : null);
+        TextBounds bounds = new(Count(place, "minLength"), Count(place, "maxLength"), Pattern(place) is { } pattern ? CompilePattern(place, "pattern", pattern) : null);
         return bounds is { MinLength: null, MaxLength: null, Pattern: null } ? null : bounds;
+    }
+
+    public static BoundedPattern CompilePattern(JsonPlace place, string keyword, string pattern)
+    {
+        try
+        {
+            return place.Scope.Pattern(pattern);
+        }
+        catch (JsonException invalid)
+        {
+            throw new JsonException($"{place.Pointer}/{keyword}: {invalid.Message}", invalid);
+        }
     }
 
     public static string? Pattern(JsonPlace place) => place["pattern"] is not { } pattern ? null
@@ -27,7 +39,7 @@ internal static class JsonBounds
         : throw new JsonException($"{place.Pointer}/pattern is not a string");
 
     public static long? Count(JsonPlace place, string keyword) => place[keyword] is not { } value ? null
-        : value.ValueKind == JsonValueKind.Number && value.TryGetDecimal(out decimal count) && count >= 0 && count == decimal.Floor(count) ? (long)Math.Min(count, long.MaxValue)
+        : value.ValueKind == JsonValueKind.Number && value.GetDouble() is >= 0 and var count && count == Math.Floor(count) ? long.CreateSaturating(count)
         : throw new JsonException($"{place.Pointer}/{keyword} is not a whole number of 0 or more");
 
     /// <summary>Draft 3 and its users have <c>required</c> as a mark on the property, which means nothing since.</summary>
@@ -35,9 +47,9 @@ internal static class JsonBounds
         : names.EnumerateArray().Select(static name => name.ValueKind == JsonValueKind.String ? name.GetString()! : throw new JsonException(
             "a list of property names contains a value that is not a string"));
 
-    public static (decimal? Inclusive, decimal? Exclusive) Limit(JsonPlace place, string keyword, string exclusive)
+    public static (NumberLimit? Inclusive, NumberLimit? Exclusive) Limit(JsonPlace place, string keyword, string exclusive)
     {
-        decimal? limit = Number(place, keyword);
+        NumberLimit? limit = Number(place, keyword);
         return place[exclusive] switch
         {
             { ValueKind: JsonValueKind.True } => (null, limit),
@@ -46,7 +58,7 @@ internal static class JsonBounds
         };
     }
 
-    public static decimal? Number(JsonPlace place, string keyword) => place[keyword] is not { } value ? null
-        : value.ValueKind == JsonValueKind.Number && value.TryGetDecimal(out decimal number) ? number
-        : throw new JsonException($"{place.Pointer}/{keyword} is not a number of at most 28 digits");
+    public static NumberLimit? Number(JsonPlace place, string keyword) => place[keyword] is not { } value ? null
+        : value.ValueKind == JsonValueKind.Number ? new NumberLimit(value.GetRawText())
+        : throw new JsonException($"{place.Pointer}/{keyword} is not a number");
 }

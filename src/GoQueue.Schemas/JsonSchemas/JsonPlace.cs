@@ -3,67 +3,88 @@ using System.Text.Json;
 namespace GoQueue.Schemas.JsonSchemas;
 
 /// <summary>One schema inside a document.</summary>
-/// <param name="Pointer">Where it stands: with the document its identity.</param>
-internal sealed record JsonPlace(JsonScope Scope, string Document, string Pointer, JsonElement Schema)
+/// <param name="Dynamic">The dynamic scope in which the schema was reached. Null treats dynamic references as static.</param>
+internal sealed record JsonPlace(SchemaNode Node, DynamicScope? Dynamic)
 {
-    private static readonly string[] Single =
-    [
-        "additionalProperties", "additionalItems", "propertyNames", "not", "if", "then", "else", "contains", "unevaluatedProperties", "unevaluatedItems", "contentSchema", "items",
-    ];
+    public static IReadOnlyList<string> ReferenceKeywords { get; } = ["$ref", "$dynamicRef", "$recursiveRef"];
 
-    private static readonly string[] Lists = ["allOf", "anyOf", "oneOf", "prefixItems", "items"];
-    private static readonly string[] Maps = ["properties", "patternProperties", "$defs", "definitions", "dependentSchemas", "dependencies"];
+    public JsonElement Schema => Node.Value;
 
-    public string Id => $"{Document}#{Pointer}{(IsOmitted("anyOf") ? " anyOf" : string.Empty)}{(IsOmitted("oneOf") ? " oneOf" : string.Empty)}{(IsOmitted("type") ? " type" : string.Empty)}";
+    public string Pointer => Node.Pointer;
 
-    /// <summary>Keywords that do not count, each after a space: their alternatives are looked at one by one.</summary>
-    public string Omitted { get; init; } = string.Empty;
+    public JsonScope Scope => Node.Resource.Scope;
 
     public bool IsObject => Schema.ValueKind == JsonValueKind.Object;
 
+    public bool IsFalse => Schema.ValueKind == JsonValueKind.False;
+
     /// <summary>Up to draft 7 nothing beside a reference counts.</summary>
-    public bool IsOnlyReference => IsObject && Schema.TryGetProperty("$ref", out _) && !Scope.HasSiblingsOfReferences(Document);
-
-    /// <summary>The value of a keyword of its own.</summary>
-    public JsonElement? this[string keyword] => IsObject && !IsOmitted(keyword) && (keyword == "$ref" || !IsOnlyReference) && Schema.TryGetProperty(keyword, out JsonElement value) ? value : null;
-
-    public JsonPlace? Child(string keyword) => this[keyword] is { ValueKind: JsonValueKind.Object or JsonValueKind.True or JsonValueKind.False } value ? At(keyword, value) : null;
-
-    public IReadOnlyList<JsonPlace> List(string keyword) =>
-        this[keyword] is { ValueKind: JsonValueKind.Array } value ? [.. value.EnumerateArray().Select((item, i) => At($"{keyword}/{i}", item))] : [];
-
-    public IEnumerable<(string Name, JsonPlace Place)> Map(string keyword) => this[keyword] is { ValueKind: JsonValueKind.Object } value
-        ? value.EnumerateObject().Select(property => (property.Name, At($"{keyword}/{property.Name.Replace("~", "~0").Replace("/", "~1")}", property.Value)))
-        : [];
-
-    /// <summary>The schemas directly inside this one.</summary>
-    public IEnumerable<JsonPlace> Children() => Single.Select(Child).OfType<JsonPlace>()
-        .Concat(Lists.SelectMany(List))
-        .Concat(Maps.SelectMany(Map).Select(static entry => entry.Place).Where(static place => place.Schema.ValueKind != JsonValueKind.Array));
+    public bool IsOnlyReference => Node["$ref"] is not null && Node.Resource.IgnoresReferenceSiblings;
 
     /// <summary>What <c>$ref</c> stands for; null without one.</summary>
-    public JsonPlace? Target => this["$ref"] is { } reference ? Scope.Resolve(reference.GetString() ?? string.Empty, this) : null;
+    public JsonPlace? Target => Follow("$ref");
 
-    /// <summary>
-    /// What <c>$dynamicRef</c> and <c>$recursiveRef</c> stand for. The outermost schema on the way that has the anchor counts; every way begins at the main document, so that is asked first.
-    /// </summary>
-    public IEnumerable<JsonPlace> DynamicTargets
+    /// <summary>The schemas that always apply to the same value: the targets of references and the parts of <c>allOf</c>.</summary>
+    public IEnumerable<JsonPlace> Parts => ReferenceKeywords.Select(Follow).OfType<JsonPlace>().Concat(List("allOf"));
+
+    /// <summary>The keyword that lists the schemas of the first array items.</summary>
+    public string TupleKeyword => this["items"] is { ValueKind: JsonValueKind.Array } ? "items" : "prefixItems";
+
+    /// <summary>The schema of the array items after the tuple.</summary>
+    public JsonPlace? RemainingItems => Child(TupleKeyword == "items" ? "additionalItems" : "items");
+
+    /// <summary>The entries of the keywords that depend on a property. Each value is a schema or an array of property names.</summary>
+    public IEnumerable<(string Name, JsonPlace Place)> Dependencies =>
+        Map("dependencies").Concat(Map("dependentRequired")).Concat(Map("dependentSchemas"));
+
+    /// <summary>The values that both <c>const</c> and <c>enum</c> allow, or null if the schema has neither keyword.</summary>
+    public JsonElement[]? ListValues() => (this["const"], this["enum"]) switch
     {
-        get
-        {
-            if (this["$dynamicRef"]?.GetString() is { } reference)
-            {
-                yield return Scope.ResolveDynamic(reference, this, "$dynamicAnchor");
-            }
+        ({ } only, { ValueKind: JsonValueKind.Array } many) => new JsonValueSet(many.EnumerateArray()).Contains(only) ? [only] : [],
+        ({ } only, _) => [only],
+        (_, { ValueKind: JsonValueKind.Array } many) => [.. many.EnumerateArray()],
+        _ => null,
+    };
 
-            if (this["$recursiveRef"]?.GetString() is { } whole)
-            {
-                yield return Scope.ResolveDynamic(whole, this, "$recursiveAnchor");
-            }
-        }
+    /// <summary>The value of a keyword of its own.</summary>
+    public JsonElement? this[string keyword] => Keyword(keyword)?.Value;
+
+    public JsonPlace? Child(string keyword) => Keyword(keyword) is { IsSchema: true } child ? At(child) : null;
+
+    /// <summary>Returns one entry of a keyword whose value is an object or an array.</summary>
+    public JsonPlace? Child(string keyword, string name) => Keyword(keyword)?[name] is { } child ? At(child) : null;
+
+    public int CountOf(string keyword) => Keyword(keyword)?.Members.Count ?? 0;
+
+    public IEnumerable<JsonPlace> List(string keyword) =>
+        Keyword(keyword) is { Value.ValueKind: JsonValueKind.Array } list ? list.Members.Select(At) : [];
+
+    public IEnumerable<(string Name, JsonPlace Place)> Map(string keyword) =>
+        Keyword(keyword) is { Value.ValueKind: JsonValueKind.Object } map ? map.Members.Select(member => (member.Name, At(member))) : [];
+
+    /// <summary>Returns the subschemas that apply to a property by its name, by a pattern, or as an additional property.</summary>
+    public IReadOnlyList<JsonPlace> SchemasOfProperty(string name, PayloadCheck check)
+    {
+        JsonPlace[] declared = [.. Map("patternProperties").Where(entry => Scope.Pattern(entry.Name).Matches(name, check))
+            .Select(static entry => entry.Place).Prepend(Child("properties", name)).OfType<JsonPlace>()];
+        return declared.Length == 0 && Child("additionalProperties") is { } additional ? [additional] : declared;
     }
 
-    private JsonPlace At(string relative, JsonElement value) => this with { Pointer = $"{Pointer}/{relative}", Schema = value, Omitted = string.Empty };
+    /// <summary>Returns the target of one of the <see cref="ReferenceKeywords"/>, or null if the schema lacks the keyword.</summary>
+    public JsonPlace? Follow(string keyword) => Keyword(keyword) is not { } reference ? null
+        : At((DynamicAnchorOf(keyword) is { } anchor ? Dynamic?.Find(anchor) : null)
+            ?? reference.Target
+            ?? throw new JsonException($"{reference.Pointer}: '{reference.Value}' cannot be resolved"));
 
-    private bool IsOmitted(string keyword) => Omitted.Length > 0 && Omitted.Split(' ').Contains(keyword);
+    /// <summary>A reference is dynamic only if its fragment names a dynamic anchor of its static target. Returns that name.</summary>
+    public string? DynamicAnchorOf(string keyword) =>
+        keyword != "$ref" && Keyword(keyword)?.Target is { } target && Node.GetString(keyword)!.Split('#') is [_, string anchor]
+        && (anchor == SchemaResource.RecursiveAnchor) == (keyword == "$recursiveRef")
+        && target.Resource.DynamicAnchors.GetValueOrDefault(anchor) == target
+            ? anchor
+            : null;
+
+    private SchemaNode? Keyword(string keyword) => Node[keyword] is { } value && (keyword == "$ref" || !IsOnlyReference) ? value : null;
+
+    private JsonPlace At(SchemaNode node) => new(node, node.Resource == Node.Resource ? Dynamic : Dynamic?.Enter(node.Resource));
 }

@@ -8,7 +8,7 @@ namespace GoQueue.Schemas.JsonSchemas;
 /// </summary>
 internal sealed partial class JsonRule
 {
-    private string[] texts = []; // of the values that are strings
+    private JsonValueSet? listed;
 
     public bool IsForbidden { get; init; }
 
@@ -21,7 +21,7 @@ internal sealed partial class JsonRule
         set
         {
             field = value;
-            texts = [.. (value ?? []).Where(static one => one.ValueKind == JsonValueKind.String).Select(static one => one.GetString()!)];
+            listed = value is null ? null : new JsonValueSet(value);
         }
     }
 
@@ -59,6 +59,13 @@ internal sealed partial class JsonRule
     /// <summary>The reader stands on the first token of the value.</summary>
     public bool Check(ref Utf8JsonReader reader, PayloadCheck check)
     {
+        long start = reader.TokenStartIndex;
+        bool isValid = CheckKeywords(ref reader, check);
+        return check.Spend((reader.BytesConsumed - start) / PayloadCheck.BytesPerStep) && isValid;
+    }
+
+    private bool CheckKeywords(ref Utf8JsonReader reader, PayloadCheck check)
+    {
         if (!check.Step() || (IsForbidden && !check.Fail("no value is allowed here")))
         {
             return false;
@@ -78,9 +85,9 @@ internal sealed partial class JsonRule
             return false;
         }
 
-        if (Values is not null && !IsListed(reader))
+        if (Values is not null && !listed!.Contains(reader, check))
         {
-            return check.Fail($"{Shown(ref reader)} is not one of {string.Join(", ", Values.Take(Findings.MaxCount).Select(static value => value.GetRawText()))}");
+            return check.IsReporting && check.Fail($"{Shown(ref reader)} is not one of {string.Join(", ", Values.Take(Findings.MaxCount).Select(static value => value.GetRawText()))}");
         }
 
         return Unevaluated is null ? CheckByType(ref reader, check) : CheckAll(ref reader, check, Unevaluated);
@@ -117,7 +124,7 @@ internal sealed partial class JsonRule
             }
         }
 
-        return (AnyOf.Count == 0 || Count(AnyOf, reader, check, enough: 1) > 0 || check.Fail("no alternative of anyOf matches"))
+        return (AnyOf.Count == 0 || Count(AnyOf, reader, check, enough: 1) > 0 || FailAnyOf(reader, check))
             && (OneOf.Count == 0 || CheckOneOf(Count(OneOf, reader, check, enough: 2), check))
             && (Not is null || !Fits(Not, reader, check) || check.Fail("the value matches the schema that 'not' excludes"))
             && (If is null || CheckCondition(reader, check));
@@ -152,25 +159,16 @@ internal sealed partial class JsonRule
         return fits;
     }
 
-    private bool IsListed(Utf8JsonReader reader)
-    {
-        if (reader.TokenType == JsonTokenType.String)
-        {
-            foreach (string text in texts)
-            {
-                if (reader.ValueTextEquals(text))
-                {
-                    return true;
-                }
-            }
+    private bool FailAnyOf(Utf8JsonReader reader, PayloadCheck check) => check is { ExplainsAlternatives: true, IsReporting: true }
+        ? AlternativeFor(TypeOf(ref reader)).Check(ref reader, check)
+        : check.Fail("no alternative of anyOf matches");
 
-            return false;
-        }
+    private JsonRule AlternativeFor(JsonTypes type) => AnyOf.FirstOrDefault(rule => rule.Allows(type), AnyOf[0]);
 
-        return IsListed(JsonElement.ParseValue(ref reader));
-    }
-
-    private bool IsListed(JsonElement found) => Array.Exists(Values!, value => JsonElement.DeepEquals(value, found));
+    private bool Allows(JsonTypes type) => (Types & type) != JsonTypes.None
+        && Reference?.Allows(type) != false
+        && AllOf.All(part => part.Allows(type))
+        && (Values is null || Array.Exists(Values, value => JsonTypeNames.Of(value) == type));
 
     private static JsonTypes TypeOf(ref Utf8JsonReader reader) => reader.TokenType switch
     {
@@ -179,7 +177,7 @@ internal sealed partial class JsonRule
         JsonTokenType.StartArray => JsonTypes.Array,
         JsonTokenType.Null => JsonTypes.Null,
         JsonTokenType.True or JsonTokenType.False => JsonTypes.Boolean,
-        _ => reader.ValueSpan.IndexOfAny((byte)'.', (byte)'e', (byte)'E') < 0 || (reader.TryGetDouble(out double value) && JsonTypeNames.IsWhole(value)) ? JsonTypes.Integer : JsonTypes.Fraction,
+        _ => reader.ValueSpan.IndexOfAny((byte)'.', (byte)'e', (byte)'E') < 0 || new ExactNumber(reader.ValueSpan).IsInteger ? JsonTypes.Integer : JsonTypes.Fraction,
     };
 
     private static string Shown(ref Utf8JsonReader reader)

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using System.Text.Json;
 
 namespace GoQueue.Schemas.JsonSchemas;
@@ -8,12 +9,14 @@ namespace GoQueue.Schemas.JsonSchemas;
 /// </summary>
 internal sealed class JsonRuleCompiler
 {
-    private readonly Dictionary<string, JsonRule> rules = [];
+    /// <summary>A subschema is compiled again for each dynamic scope. This limits the copies, whose number can be exponential.</summary>
+    private const int MaxCopiedBytes = 256 << 10;
 
-    private JsonRuleCompiler()
-    {
-    }
+    private readonly Dictionary<JsonPlace, JsonRule> rules = [];
+    private readonly HashSet<SchemaNode> compiled = [];
+    private long copiedBytes;
 
+    /// <exception cref="NotSupportedException">The schema has too many dynamic scopes to be compiled.</exception>
     /// <exception cref="JsonException">A keyword has a value that it cannot have.</exception>
     public static JsonRule Compile(JsonPlace place)
     {
@@ -28,37 +31,64 @@ internal sealed class JsonRuleCompiler
         return root;
     }
 
-    private JsonRule Make(JsonPlace place)
+    /// <summary>Compiles a subschema, or returns its cached rule.</summary>
+    public JsonRule Make(JsonPlace place)
     {
-        if (rules.TryGetValue(place.Id, out JsonRule? known))
+        if (rules.TryGetValue(place, out JsonRule? known))
         {
             return known;
         }
 
+        copiedBytes += compiled.Add(place.Node) ? 0 : JsonMarshal.GetRawUtf8Value(place.Schema).Length;
+        if (copiedBytes > MaxCopiedBytes)
+        {
+            throw new NotSupportedException("the dynamic references have too many combinations of targets");
+        }
+
         RuntimeHelpers.EnsureSufficientExecutionStack(); // a chain of references is as long as its writer likes
-        JsonRule rule = rules[place.Id] = new JsonRule { IsForbidden = place.Schema.ValueKind == JsonValueKind.False };
+        JsonRule rule = rules[place] = CompileScalars(place);
         if (!place.IsObject)
         {
             return rule;
         }
 
         rule.Reference = place.Target is { } target ? Make(target) : null;
-        rule.Types = JsonTypeNames.Parse(place["type"]);
-        rule.Values = place["const"] is { } only ? [only] : place["enum"] is { ValueKind: JsonValueKind.Array } many ? [.. many.EnumerateArray()] : null;
-        rule.AllOf = [.. CompileAll(place, "allOf"), .. place.DynamicTargets.Select(Make)];
+        rule.AllOf = [.. place.Parts.Skip(rule.Reference is null ? 0 : 1).Select(Make)];
         rule.AnyOf = CompileAll(place, "anyOf");
         rule.OneOf = CompileAll(place, "oneOf");
         rule.Not = CompileChild(place, "not");
         rule.If = CompileChild(place, "if");
         rule.Then = CompileChild(place, "then");
         rule.Else = CompileChild(place, "else");
-        rule.Numbers = JsonBounds.Numbers(place);
-        rule.Texts = JsonBounds.Texts(place);
         rule.Arrays = CompileArrays(place);
         rule.Objects = CompileObjects(place);
         rule.Unevaluated = place["unevaluatedProperties"] is null && place["unevaluatedItems"] is null ? null : new UnevaluatedRules(CompileChild(place, "unevaluatedProperties"), CompileChild(place, "unevaluatedItems"));
         return rule;
     }
+
+    /// <summary>Compiles only the keywords that have no subschemas.</summary>
+    public static JsonRule CompileAssertions(JsonPlace place)
+    {
+        JsonRule rule = CompileScalars(place);
+        bool isUnique = place["uniqueItems"] is { ValueKind: JsonValueKind.True };
+        rule.Arrays = new ArrayRules([], null, JsonBounds.Count(place, "minItems"), JsonBounds.Count(place, "maxItems"), isUnique, null, 0, null);
+        rule.Objects = new ObjectRules { MinProperties = JsonBounds.Count(place, "minProperties"), MaxProperties = JsonBounds.Count(place, "maxProperties") };
+        foreach (string name in JsonBounds.Names(place["required"]))
+        {
+            rule.Objects.Require(name);
+        }
+
+        return rule;
+    }
+
+    private static JsonRule CompileScalars(JsonPlace place) => new()
+    {
+        IsForbidden = place.IsFalse,
+        Types = JsonTypeNames.Parse(place["type"]),
+        Values = place.ListValues(),
+        Numbers = JsonBounds.Numbers(place),
+        Texts = JsonBounds.Texts(place),
+    };
 
     private JsonRule? CompileChild(JsonPlace place, string keyword) => place.Child(keyword) is { } child ? Make(child) : null;
 
@@ -66,10 +96,9 @@ internal sealed class JsonRuleCompiler
 
     private ArrayRules? CompileArrays(JsonPlace place)
     {
-        bool isTuple = place["items"] is { ValueKind: JsonValueKind.Array };
         ArrayRules rules = new(
-            CompileAll(place, isTuple ? "items" : "prefixItems"),
-            CompileChild(place, isTuple ? "additionalItems" : "items"),
+            CompileAll(place, place.TupleKeyword),
+            place.RemainingItems is { } rest ? Make(rest) : null,
             JsonBounds.Count(place, "minItems"),
             JsonBounds.Count(place, "maxItems"),
             place["uniqueItems"] is { ValueKind: JsonValueKind.True },
@@ -89,12 +118,12 @@ internal sealed class JsonRuleCompiler
 
         ObjectRules rules = new()
         {
-            Patterns = [.. place.Map("patternProperties").Select(entry => (new BoundedPattern(entry.Name), Make(entry.Place)))],
+            Patterns = [.. place.Map("patternProperties").Select(entry => (JsonBounds.CompilePattern(place, "patternProperties", entry.Name), Make(entry.Place)))],
             Others = CompileChild(place, "additionalProperties"),
             Names = CompileChild(place, "propertyNames"),
             MinProperties = JsonBounds.Count(place, "minProperties"),
             MaxProperties = JsonBounds.Count(place, "maxProperties"),
-            WhenPresent = [.. ((string[])["dependencies", "dependentRequired", "dependentSchemas"]).SelectMany(place.Map).Select(entry => (entry.Name, CompileDependency(entry.Place)))],
+            WhenPresent = [.. place.Dependencies.Select(entry => (entry.Name, CompileDependency(entry.Place)))],
         };
         foreach ((string name, JsonPlace child) in place.Map("properties"))
         {

@@ -3,28 +3,38 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using System.Text.Unicode;
 using GoQueue.Core;
-using Json.Schema;
+using GoQueue.Schemas.JsonSchemas.Compatibility;
+using GoQueue.Schemas.JsonSchemas.Library;
 
 namespace GoQueue.Schemas.JsonSchemas;
 
 /// <summary>JSON Schema of draft 7 and 2020-12; those between them and draft 4 and 6 are taken too.</summary>
 internal sealed class JsonSchemaDocument : SchemaDocument
 {
-    private static readonly JsonReaderOptions Reading = new() { MaxDepth = 256 };
-    private static readonly EvaluationOptions Listing = new() { OutputFormat = OutputFormat.List };
+    private readonly JsonRule? compiled;
+    private readonly LibraryValidator? library;
 
     private JsonSchemaDocument(SchemaSource source, string text, string canonical, JsonScope scope)
         : base(source, text, canonical)
     {
         Scope = scope;
-        Rule = JsonRuleCompiler.Compile(scope.Root);
+        try
+        {
+            compiled = JsonRuleCompiler.Compile(scope.Root);
+        }
+        catch (NotSupportedException)
+        {
+            library = new LibraryValidator(scope);
+        }
     }
+
+    public static JsonReaderOptions Reading { get; } = new() { MaxDepth = 256 };
 
     public JsonScope Scope { get; }
 
-    public JsonRule Rule { get; }
+    public bool IsCompiled => compiled is not null;
 
-    public static Result<SchemaDocument> Parse(SchemaSource source, bool isNormalized)
+    public static Result<SchemaDocument> Parse(SchemaSource source, bool isNormalized, bool isStored)
     {
         JsonElement json = JsonText.Parse(source.Text);
         if (json.ValueKind is not (JsonValueKind.Object or JsonValueKind.True or JsonValueKind.False))
@@ -32,14 +42,22 @@ internal sealed class JsonSchemaDocument : SchemaDocument
             return SchemaParser.Invalid(SchemaType.Json, $"it is {json.ValueKind}, an object is expected");
         }
 
-        if (Mistakes(json) is { Length: > 0 } mistakes)
+        if (JsonDialects.FindErrors(json) is { Count: > 0 } errors)
         {
-            return SchemaParser.Invalid(SchemaType.Json, mistakes);
+            return SchemaParser.Invalid(SchemaType.Json, string.Join("; ", errors));
         }
 
-        JsonScope scope = JsonScope.Open(json, source.Closure().Select(static reference => (reference.Reference.Name, JsonText.Parse(reference.Source.Text))));
+        (string, JsonElement)[] references = [.. source.Closure().Select(static reference => (reference.Reference.Name, JsonText.Parse(reference.Source.Text)))];
         string text = JsonText.Write(json);
-        return new JsonSchemaDocument(source, text, isNormalized ? JsonText.WriteSorted(json) : text, scope);
+        string canonical = isNormalized ? JsonText.WriteSorted(json) : text;
+        try
+        {
+            return new JsonSchemaDocument(source, text, canonical, new JsonScope(json, references));
+        }
+        catch (JsonException) when (isStored)
+        {
+            return new JsonSchemaDocument(source, text, canonical, new JsonScope(json, references, isLegacy: true));
+        }
     }
 
     public override string ToJson(ReadOnlyMemory<byte> payload, bool isFramed) => Encoding.UTF8.GetString(payload.Span);
@@ -49,7 +67,7 @@ internal sealed class JsonSchemaDocument : SchemaDocument
         try
         {
             Utf8JsonReader reader = new(payload, Reading);
-            return (Utf8.IsValid(payload) || check.Fail("it is not valid UTF-8")) && reader.Read() && Rule.Check(ref reader, check) && (!reader.Read() || check.Fail("unexpected data follows the JSON value"));
+            return (Utf8.IsValid(payload) || check.Fail("it is not valid UTF-8")) && reader.Read() && (compiled?.Check(ref reader, check) ?? library!.Check(ref reader, check)) && (!reader.Read() || check.Fail("unexpected data follows the JSON value"));
         }
         catch (JsonException malformed)
         {
@@ -65,21 +83,6 @@ internal sealed class JsonSchemaDocument : SchemaDocument
         }
     }
 
-    private protected override IReadOnlyList<string> Compare(SchemaDocument writer) => JsonComparison.Compare(Scope, ((JsonSchemaDocument)writer).Scope);
-
-    /// <summary>What the schema of schemas says about it.</summary>
-    private static string Mistakes(JsonElement json)
-    {
-        string dialect = json.ValueKind == JsonValueKind.Object && json.TryGetProperty("$schema", out JsonElement named) && named.ValueKind == JsonValueKind.String ? named.GetString()! : "draft-07";
-        JsonSchema? judge = dialect.Contains("2020-12") ? MetaSchemas.Draft202012
-            : dialect.Contains("2019-09") ? MetaSchemas.Draft201909
-            : dialect.Contains("draft-07") ? MetaSchemas.Draft7
-            : dialect.Contains("draft-06") ? MetaSchemas.Draft6
-            : null; // of draft 4 the library has none; the compiler looks at each keyword all the same
-        EvaluationResults? judged = judge?.Evaluate(json, Listing);
-        return judged is null or { IsValid: true } ? string.Empty
-            : string.Join("; ", (judged.Details ?? []).Where(static detail => detail.Errors is { Count: > 0 })
-                .SelectMany(static detail => detail.Errors!.Values.Select(error => $"{(detail.InstanceLocation.ToString() is { Length: > 0 } at ? at : "/")}: {error}")).Distinct().Take(Findings.MaxCount)) is { Length: > 0 } text ? text
-            : "it does not conform to its JSON Schema dialect";
-    }
+    private protected override IReadOnlyList<string> Compare(SchemaDocument writer, Findings findings) =>
+        JsonComparison.Compare(Scope, ((JsonSchemaDocument)writer).Scope, findings);
 }

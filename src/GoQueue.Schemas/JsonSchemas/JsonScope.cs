@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json;
 
 namespace GoQueue.Schemas.JsonSchemas;
@@ -5,116 +6,169 @@ namespace GoQueue.Schemas.JsonSchemas;
 /// <summary>The documents that a schema consists of, and how references find their way in them. Nothing outside is ever fetched.</summary>
 internal sealed class JsonScope
 {
-    public const string Main = "";
+    private static readonly Uri DefaultBase = new("schema://registry/");
 
-    private readonly Dictionary<string, JsonElement> documents = [];
-    private readonly Dictionary<string, JsonPlace> named = [];
+    private readonly Dictionary<string, SchemaNode> documents = [];
+    private readonly Dictionary<string, SchemaNode> byUri = [];
+    private readonly ConcurrentDictionary<string, BoundedPattern> patterns = [];
+    private readonly bool isLegacy;
+    private readonly SchemaNode root;
 
-    private JsonScope(JsonElement main, IEnumerable<(string Name, JsonElement Schema)> references)
-    {
-        documents[Main] = main;
-        foreach ((string name, JsonElement schema) in references)
-        {
-            documents[name] = schema;
-        }
-    }
-
-    public JsonPlace Root => At(Main);
-
+    /// <param name="isLegacy">Resolves references against the document, ignoring embedded ids. Some stored schemas rely on this.</param>
     /// <exception cref="JsonException">A reference leads nowhere.</exception>
-    public static JsonScope Open(JsonElement main, IEnumerable<(string Name, JsonElement Schema)> references)
+    public JsonScope(JsonElement main, IEnumerable<(string Name, JsonElement Schema)> references, bool isLegacy = false)
     {
-        JsonScope scope = new(main, references);
-        List<JsonPlace> all = [.. scope.documents.Keys.SelectMany(document => Everything(scope.At(document)))];
-        foreach (JsonPlace place in all)
+        this.isLegacy = isLegacy;
+        root = AddDocument(string.Empty, main);
+        foreach ((string name, JsonElement schema) in references.Reverse().DistinctBy(static reference => reference.Name))
         {
-            scope.Name(place);
+            documents[name] = AddDocument(name, schema);
+            byUri.TryAdd(Combine(root.Resource.BaseUri, name).AbsoluteUri, documents[name]);
         }
 
-        foreach (JsonPlace place in all)
-        {
-            _ = place.Target;
-        }
-
-        return scope;
+        ResolveReferences();
     }
 
-    public bool HasSiblingsOfReferences(string document) =>
-        documents[document] is { ValueKind: JsonValueKind.Object } root && root.TryGetProperty("$schema", out JsonElement schema) && schema.ValueKind == JsonValueKind.String
-        && schema.GetString() is { } dialect && (dialect.Contains("/2019-09/") || dialect.Contains("/2020-12/"));
+    public JsonPlace Root => new(root, DynamicScope.Empty.Enter(root.Resource));
 
-    public JsonPlace Resolve(string reference, JsonPlace from)
+    /// <summary>Compiles each distinct pattern once.</summary>
+    public BoundedPattern Pattern(string text) => patterns.GetOrAdd(text, static pattern => new BoundedPattern(pattern));
+
+    private static IEnumerable<SchemaNode> Subschemas(SchemaNode schema) => schema.Members.SelectMany(static keyword => keyword.Name switch
     {
-        int mark = reference.IndexOf('#');
-        string file = mark < 0 ? reference : reference[..mark];
-        string fragment = mark < 0 ? string.Empty : Uri.UnescapeDataString(reference[(mark + 1)..]);
-        JsonPlace start = file.Length == 0 ? At(from.Document)
-            : Find(file) ?? Find(Absolute(file, BaseOf(from.Document)))
-            ?? throw new JsonException(
-                $"{from.Pointer}/$ref: '{reference}' is not among the references of the schema; the registry fetches no remote "
-                + "schemas, so add it as a reference");
-        return fragment.Length == 0 ? start
-            : fragment[0] == '/' ? Follow(start, fragment, reference)
-            : named.GetValueOrDefault($"{start.Document}#{fragment}") ?? throw new JsonException($"{from.Pointer}/$ref: there is no anchor '{fragment}'");
-    }
+        "items" when keyword.IsSchema => [keyword],
+        "additionalProperties" or "additionalItems" or "propertyNames" or "not" or "if" or "then" or "else" or "contains"
+            or "unevaluatedProperties" or "unevaluatedItems" or "contentSchema" => [keyword],
+        "allOf" or "anyOf" or "oneOf" or "prefixItems" or "items" or "properties" or "patternProperties" or "$defs" or "definitions"
+            or "dependentSchemas" or "dependencies" => keyword.Members,
+        _ => [],
+    });
 
-    /// <summary>A reference that a schema around it may direct elsewhere, when both ends have the anchor.</summary>
-    public JsonPlace ResolveDynamic(string reference, JsonPlace from, string anchor)
-    {
-        JsonPlace target = Resolve(reference, from);
-        JsonPlace? outermost = anchor == "$recursiveAnchor" ? Root : target[anchor]?.GetString() is { } name ? named.GetValueOrDefault($"{Main}#{name}") : null;
-        return target[anchor] is { ValueKind: JsonValueKind.String or JsonValueKind.True } mark && outermost?[anchor] is { } other && JsonElement.DeepEquals(mark, other) ? outermost : target;
-    }
+    private static Uri Combine(Uri baseUri, string relative) => relative.Length == 0 ? baseUri
+        : Uri.TryCreate(baseUri, relative, out Uri? combined) ? combined
+        : new Uri(DefaultBase, Uri.EscapeDataString(relative));
 
-    private static IEnumerable<JsonPlace> Everything(JsonPlace place) => place.Children().SelectMany(Everything).Prepend(place);
-
-    private static JsonPlace Follow(JsonPlace start, string pointer, string reference)
-    {
-        JsonElement at = start.Schema;
-        foreach (string part in pointer[1..].Split('/').Select(static part => part.Replace("~1", "/").Replace("~0", "~")))
-        {
-            bool isThere = at.ValueKind switch
-            {
-                JsonValueKind.Object => at.TryGetProperty(part, out at),
-                JsonValueKind.Array when int.TryParse(part, out int index) && index >= 0 && index < at.GetArrayLength() => (at = at[index]).ValueKind != JsonValueKind.Undefined,
-                _ => false,
-            };
-            if (!isThere)
-            {
-                throw new JsonException($"$ref '{reference}' cannot be resolved");
-            }
-        }
-
-        return start with { Pointer = start.Pointer + pointer, Schema = at };
-    }
-
-    private static string Absolute(string file, string? baseUri) =>
-        baseUri is not null && Uri.TryCreate(baseUri, UriKind.Absolute, out Uri? from) && Uri.TryCreate(from, file, out Uri? whole) ? whole.AbsoluteUri : file;
-
-    private JsonPlace At(string document) => new(this, document, string.Empty, documents[document]);
-
-    private JsonPlace? Find(string name) => documents.ContainsKey(name) ? At(name) : named.GetValueOrDefault(name);
-
-    private string? BaseOf(string document) => IdOf(documents[document]) ?? (document.Length > 0 ? document : null);
-
-    private void Name(JsonPlace place)
-    {
-        if (IdOf(place.Schema) is { Length: > 0 } id)
-        {
-            named.TryAdd(id[0] == '#' ? place.Document + id : Absolute(id.TrimEnd('#'), place.Pointer.Length > 0 ? BaseOf(place.Document) : null), place);
-        }
-
-        foreach (string keyword in (string[])["$anchor", "$dynamicAnchor"])
-        {
-            if (place[keyword] is { ValueKind: JsonValueKind.String } anchor)
-            {
-                named.TryAdd($"{place.Document}#{anchor.GetString()}", place);
-            }
-        }
-    }
+    private static (string Address, string Fragment) Split(string reference) =>
+        reference.Split('#', 2) is [string address, string fragment] ? (address, Uri.UnescapeDataString(fragment)) : (reference, "");
 
     /// <summary>Draft 4 has no dollar sign.</summary>
-    private static string? IdOf(JsonElement schema) => schema.ValueKind != JsonValueKind.Object ? null
-        : schema.TryGetProperty("$id", out JsonElement id) || schema.TryGetProperty("id", out id) ? id.ValueKind == JsonValueKind.String ? id.GetString() : null
-        : null;
+    private static string IdOf(SchemaNode schema) => schema.GetString("$id") ?? schema.GetString("id") ?? string.Empty;
+
+    private SchemaNode AddDocument(string name, JsonElement json)
+    {
+        SchemaNode document = new(json, null, name.Length > 0 ? name + "#" : name);
+        Uri location = Combine(DefaultBase, name);
+        Uri baseUri = Combine(location, Split(IdOf(document)).Address);
+        document.Resource = new SchemaResource(this, document, baseUri, document.GetString("$schema") ?? string.Empty);
+        byUri.TryAdd(location.AbsoluteUri, document);
+        byUri.TryAdd(baseUri.AbsoluteUri, document);
+        AddIdentifiers(document);
+        return document;
+    }
+
+    private void AddIdentifiers(SchemaNode schema)
+    {
+        (string address, string fragment) = Split(IdOf(schema));
+        if (address.Length > 0 && schema.Parent is not null)
+        {
+            AddEmbeddedResource(schema, Combine(schema.Resource.BaseUri, address));
+        }
+
+        SchemaResource resource = schema.Resource;
+        string? dynamicAnchor = schema.GetString("$dynamicAnchor");
+        foreach (string? anchor in (ReadOnlySpan<string?>)[fragment, schema.GetString("$anchor"), dynamicAnchor])
+        {
+            if (!string.IsNullOrEmpty(anchor))
+            {
+                resource.Anchors.TryAdd(anchor, schema);
+            }
+        }
+
+        if (dynamicAnchor is not null || (schema == resource.Root && schema["$recursiveAnchor"]?.Value.ValueKind == JsonValueKind.True))
+        {
+            resource.DynamicAnchors.TryAdd(dynamicAnchor ?? SchemaResource.RecursiveAnchor, schema);
+        }
+
+        foreach (SchemaNode child in Subschemas(schema))
+        {
+            AddIdentifiers(child);
+        }
+    }
+
+    private void AddEmbeddedResource(SchemaNode schema, Uri id)
+    {
+        SchemaResource embedded = new(this, schema, id, schema.GetString("$schema") ?? schema.Resource.Dialect);
+        bool isIgnored = isLegacy
+            || id.AbsoluteUri == schema.Resource.BaseUri.AbsoluteUri
+            || (schema["$id"] is null && !embedded.Dialect.Contains("draft-04"))
+            || (schema["$ref"] is not null && schema["$schema"] is null && embedded.IgnoresReferenceSiblings);
+        schema.Resource = isIgnored ? schema.Resource : embedded;
+        byUri.TryAdd(id.AbsoluteUri, schema);
+    }
+
+    private void ResolveReferences()
+    {
+        HashSet<SchemaNode> visited = [];
+        Queue<SchemaNode> pending = new([root, .. documents.Values]);
+        while (pending.TryDequeue(out SchemaNode? schema))
+        {
+            if (!visited.Add(schema))
+            {
+                continue;
+            }
+
+            JsonPlace place = new(schema, null);
+            List<SchemaNode> next = [schema.Resource.Root, .. place.IsOnlyReference ? [] : Subschemas(schema)];
+            foreach (SchemaNode reference in JsonPlace.ReferenceKeywords.Where(name => place[name] is not null).Select(name => schema[name]!))
+            {
+                reference.Target = Resolve(reference, out string problem);
+                if (!isLegacy && reference.Target is not { IsSchema: true })
+                {
+                    throw new JsonException($"{reference.Pointer}: '{reference.Value}' {problem}");
+                }
+
+                next.Add(reference.Target ?? schema);
+            }
+
+            next.ForEach(pending.Enqueue);
+        }
+    }
+
+    private SchemaNode? Resolve(SchemaNode reference, out string problem)
+    {
+        (string address, string fragment) = Split(reference.Value.ToString());
+        if (FindResource(address, reference.Resource) is not { } start)
+        {
+            problem = "is not among the references of the schema; the registry fetches no remote schemas, so add it as a reference";
+            return null;
+        }
+
+        string within = start.Parent is null ? string.Empty : $" within {start.Pointer}, which has its own $id";
+        if (fragment.Length > 0 && fragment[0] != '/')
+        {
+            problem = $"cannot be resolved: there is no anchor '{fragment}'{within}";
+            return start.Resource.Anchors.GetValueOrDefault(fragment);
+        }
+
+        problem = $"cannot be resolved to a schema{within}";
+        return fragment.Split('/').Skip(1).Aggregate((SchemaNode?)start, static (at, name) => at?[name.Replace("~1", "/").Replace("~0", "~")]);
+    }
+
+    /// <summary>Registry clients name a reference by the text of its <c>$ref</c>, so a document also matches by that text.</summary>
+    private SchemaNode? FindResource(string address, SchemaResource from)
+    {
+        if (address.Length == 0)
+        {
+            return from.Root;
+        }
+
+        string uri = Combine(from.BaseUri, address).AbsoluteUri;
+        SchemaNode? named = documents.GetValueOrDefault(address);
+        return (from.Root.Parent is null ? named : null)
+            ?? documents.GetValueOrDefault(uri)
+            ?? byUri.GetValueOrDefault(uri)
+            ?? named
+            ?? byUri.GetValueOrDefault(Combine(DefaultBase, address).AbsoluteUri)
+            ?? (JsonDialects.FindMetaSchema(uri) is { } builtIn ? AddDocument(uri, builtIn) : null);
+    }
 }

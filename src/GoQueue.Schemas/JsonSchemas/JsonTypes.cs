@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Text.Json;
 
 namespace GoQueue.Schemas.JsonSchemas;
@@ -58,8 +59,6 @@ internal static class JsonTypeNames
         JsonValueKind.String => JsonTypes.String,
         JsonValueKind.Array => JsonTypes.Array,
         JsonValueKind.Object => JsonTypes.Object,
-        _ => IsWhole(value.GetDouble()) ? JsonTypes.Integer : JsonTypes.Fraction,
+        _ => new ExactNumber(JsonMarshal.GetRawUtf8Value(value)).IsInteger ? JsonTypes.Integer : JsonTypes.Fraction,
     };
-
-    public static bool IsWhole(double value) => Math.Floor(value) == value;
 }

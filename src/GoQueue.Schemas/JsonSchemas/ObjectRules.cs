@@ -99,7 +99,7 @@ internal sealed class ObjectRules
             bool matches;
             try
             {
-                matches = pattern.Matches(ref name);
+                matches = pattern.Matches(ref name, check);
             }
             catch (RegexMatchTimeoutException)
             {
@@ -131,15 +131,15 @@ internal sealed class ObjectRules
     }
 
     /// <summary>Whether a keyword here looks at a property of this name.</summary>
-    public bool Covers(string name) => Others is not null || (places.TryGetValue(name, out int place) && properties[place].IsNamed) || Patterns.Any(entry => entry.Pattern.Matches(name));
+    public bool Covers(string name, PayloadCheck check) => Others is not null || (places.TryGetValue(name, out int place) && properties[place].IsNamed) || Patterns.Any(entry => entry.Pattern.Matches(name, check));
 
     /// <summary>Those of <see cref="WhenPresent"/> whose property is there.</summary>
-    public List<JsonRule> Present(Utf8JsonReader whole)
+    public List<JsonRule> Present(Utf8JsonReader whole, PayloadCheck check)
     {
         List<JsonRule> present = [];
         foreach ((string name, JsonRule rule) in WhenPresent)
         {
-            if (Has(whole, name))
+            if (Has(whole, name, check))
             {
                 present.Add(rule);
             }
@@ -153,7 +153,7 @@ internal sealed class ObjectRules
         foreach ((string name, JsonRule rule) in WhenPresent)
         {
             Utf8JsonReader again = whole;
-            if (Has(whole, name) && !rule.Check(ref again, check))
+            if (Has(whole, name, check) && !rule.Check(ref again, check))
             {
                 return false;
             }
@@ -162,17 +162,19 @@ internal sealed class ObjectRules
         return true;
     }
 
-    private static bool Has(Utf8JsonReader whole, string name)
+    private static bool Has(Utf8JsonReader whole, string name, PayloadCheck check)
     {
-        while (whole.Read() && whole.TokenType != JsonTokenType.EndObject)
+        while (!check.HasGivenUp && whole.Read() && whole.TokenType != JsonTokenType.EndObject)
         {
             if (whole.ValueTextEquals(name))
             {
                 return true;
             }
 
+            long start = whole.TokenStartIndex;
             whole.Read();
             whole.TrySkip();
+            check.Spend((whole.BytesConsumed / PayloadCheck.BytesPerStep) - (start / PayloadCheck.BytesPerStep));
         }
 
         return false;

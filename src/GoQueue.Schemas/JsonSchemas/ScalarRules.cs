@@ -1,30 +1,28 @@
+using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 
 namespace GoQueue.Schemas.JsonSchemas;
 
 /// <summary>Bounds of a number. Exclusive ones are kept apart, because a schema may have both.</summary>
-internal sealed record NumberBounds(decimal? Minimum, decimal? Above, decimal? Maximum, decimal? Below, decimal? MultipleOf)
+internal sealed record NumberBounds(NumberLimit? Minimum, NumberLimit? Above, NumberLimit? Maximum, NumberLimit? Below, NumberLimit? MultipleOf)
 {
     public bool Check(ref Utf8JsonReader reader, PayloadCheck check)
     {
-        if (!reader.TryGetDecimal(out decimal value))
-        {
-            return CheckHuge(reader.GetDouble(), check);
-        }
-
-        return (value >= Minimum.GetValueOrDefault(value) || check.Fail($"{value} is below the minimum {Minimum}"))
-            && (Above is null || value > Above || check.Fail($"{value} is not above {Above}"))
-            && (value <= Maximum.GetValueOrDefault(value) || check.Fail($"{value} is above the maximum {Maximum}"))
-            && (Below is null || value < Below || check.Fail($"{value} is not below {Below}"))
-            && (MultipleOf is not { } unit || value % unit == 0 || check.Fail($"{value} is not a multiple of {unit}"));
+        ReadOnlySpan<byte> text = reader.ValueSpan;
+        ExactNumber value = new(text);
+        return (Minimum is null || value.CompareTo(Minimum.Value) >= 0 || Fail(text, "is below the minimum", Minimum, check))
+            && (Above is null || value.CompareTo(Above.Value) > 0 || Fail(text, "is not above", Above, check))
+            && (Maximum is null || value.CompareTo(Maximum.Value) <= 0 || Fail(text, "is above the maximum", Maximum, check))
+            && (Below is null || value.CompareTo(Below.Value) < 0 || Fail(text, "is not below", Below, check))
+            && (MultipleOf is null || MultipleOf.Divides(value, check) || Fail(text, "is not a multiple of", MultipleOf, check));
     }
 
-    /// <summary>Beyond 28 digits: only the sign and the size matter.</summary>
-    private bool CheckHuge(double value, PayloadCheck check)
+    private static bool Fail(ReadOnlySpan<byte> value, string problem, NumberLimit limit, PayloadCheck check)
     {
-        bool fits = value > 0 ? Maximum is null && Below is null : Minimum is null && Above is null;
-        return fits || check.Fail($"{value} is out of range");
+        const int Longest = 100;
+        return check.IsReporting
+            && check.Fail($"{Encoding.ASCII.GetString(value[..Math.Min(value.Length, Longest)])}{(value.Length > Longest ? "..." : "")} {problem} {limit}");
     }
 }
 
@@ -44,7 +42,7 @@ internal sealed record TextBounds(long? MinLength, long? MaxLength, BoundedPatte
 
         try
         {
-            return Pattern is null || Pattern.Matches(ref reader) || check.Fail($"'{Shown(ref reader)}' does not match the pattern {Pattern.Text}");
+            return Pattern is null || Pattern.Matches(ref reader, check) || check.Fail($"'{Shown(ref reader)}' does not match the pattern {Pattern.Text}");
         }
         catch (RegexMatchTimeoutException)
         {

@@ -30,7 +30,7 @@ internal sealed record UnevaluatedRules(JsonRule? Properties, JsonRule? Items)
         {
             string name = reader.GetString()!;
             reader.Read();
-            if (applied.Exists(other => other.Objects?.Covers(name) == true))
+            if (applied.Exists(other => !check.Spend(1) || other.Objects?.Covers(name, check) == true))
             {
                 reader.TrySkip();
             }
@@ -98,7 +98,7 @@ internal sealed record UnevaluatedRules(JsonRule? Properties, JsonRule? Items)
             Collect(holds ? rule.Then : rule.Else, value, check, applied);
         }
 
-        foreach (JsonRule part in value.TokenType == JsonTokenType.StartObject ? rule.Objects?.Present(value) ?? [] : [])
+        foreach (JsonRule part in value.TokenType == JsonTokenType.StartObject ? rule.Objects?.Present(value, check) ?? [] : [])
         {
             Collect(part, value, check, applied);
         }
@@ -108,6 +108,11 @@ internal sealed record UnevaluatedRules(JsonRule? Properties, JsonRule? Items)
     {
         foreach (JsonRule rule in rules)
         {
+            if (!check.Spend(1))
+            {
+                return false;
+            }
+
             if (rule.Arrays is { } arrays && (arrays.Rest is not null || index < arrays.First.Count || (arrays.Contains is not null && JsonRule.Fits(arrays.Contains, item, check))))
             {
                 return true;

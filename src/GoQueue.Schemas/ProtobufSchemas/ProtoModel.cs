@@ -26,7 +26,7 @@ internal sealed class ProtoModel
         {
             string package = file.Package.Length > 0 ? "." + file.Package : string.Empty;
             model.Add(file.EnumTypes, package);
-            ProtoMessage[] roots = [.. file.MessageTypes.Select(type => model.Add(type, package))];
+            ProtoMessage[] roots = [.. file.MessageTypes.Select(type => model.Add(type, package, package))];
             model.Roots = file == main ? roots : model.Roots;
         }
 
@@ -44,11 +44,11 @@ internal sealed class ProtoModel
 
     private static IEnumerable<ProtoMessage> WithNested(ProtoMessage message) => message.Nested.SelectMany(WithNested).Prepend(message);
 
-    private ProtoMessage Add(DescriptorProto type, string scope)
+    private ProtoMessage Add(DescriptorProto type, string scope, string package)
     {
         string name = $"{scope}.{type.Name}";
         Add(type.EnumTypes, name);
-        return messages[name] = new ProtoMessage(name, type, [.. type.NestedTypes.Select(inner => Add(inner, name))]);
+        return messages[name] = new ProtoMessage(name, name[package.Length..], type, [.. type.NestedTypes.Select(inner => Add(inner, name, package))]);
     }
 
     private void Add(IEnumerable<EnumDescriptorProto> types, string scope)
@@ -60,10 +60,13 @@ internal sealed class ProtoModel
     }
 }
 
-internal sealed class ProtoMessage(string name, DescriptorProto type, IReadOnlyList<ProtoMessage> nested)
+internal sealed class ProtoMessage(string name, string localName, DescriptorProto type, IReadOnlyList<ProtoMessage> nested)
 {
     /// <summary>With its package, beginning with a dot.</summary>
     public string Name { get; } = name;
+
+    /// <summary>The name without the package.</summary>
+    public string LocalName { get; } = localName;
 
     public IReadOnlyList<ProtoMessage> Nested { get; } = nested;
 

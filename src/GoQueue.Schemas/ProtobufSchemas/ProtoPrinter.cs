@@ -76,13 +76,15 @@ internal sealed class ProtoPrinter
 
         Each(type.ReservedNames.Order(StringComparer.Ordinal), name => Line($"reserved \"{name}\";"));
         Each(type.ExtensionRanges, range => Line($"extensions {range.Start} to {(range.End > 536_870_911 ? "max" : range.End - 1)};"));
-        Each(type.Fields.Where(static field => !IsInChoice(field)), field => Print(field, type));
+        ILookup<string, DescriptorProto> maps = type.NestedTypes.Where(static inner => inner.Options?.MapEntry == true).ToLookup(static inner => inner.Name);
+        Each(type.Fields.Where(static field => !IsInChoice(field)), field => Print(field, maps));
+        ILookup<int, FieldDescriptorProto> oneOfs = type.Fields.Where(IsInChoice).ToLookup(static field => field.OneofIndex);
         for (int i = 0; i < type.OneofDecls.Count; i++)
         {
-            FieldDescriptorProto[] members = [.. type.Fields.Where(field => IsInChoice(field) && field.OneofIndex == i)];
+            FieldDescriptorProto[] members = [.. oneOfs[i]];
             if (members.Length > 0)
             {
-                Block($"oneof {type.OneofDecls[i].Name}", () => Each(members, field => Print(field, type)));
+                Block($"oneof {type.OneofDecls[i].Name}", () => Each(members, field => Print(field, maps)));
             }
         }
 
@@ -102,10 +104,10 @@ internal sealed class ProtoPrinter
         Each(type.Values, value => Line($"{value.Name} = {value.Number};"));
     });
 
-    private void Print(FieldDescriptorProto field, DescriptorProto? owner)
+    private void Print(FieldDescriptorProto field, ILookup<string, DescriptorProto>? maps)
     {
         string name = field.TypeName?.Split('.')[^1] ?? string.Empty;
-        DescriptorProto? entry = field.label == Label.LabelRepeated && field.type == Kind.TypeMessage ? owner?.NestedTypes.Find(type => type.Name == name && type.Options?.MapEntry == true) : null;
+        DescriptorProto? entry = field.label == Label.LabelRepeated && field.type == Kind.TypeMessage ? maps?[name].FirstOrDefault() : null;
         string kind = entry is not null ? $"map<{TypeOf(entry.Fields[0])}, {TypeOf(entry.Fields[1])}>" : LabelOf(field) + TypeOf(field);
         List<string> options = [];
         if (syntax == "proto2" && field.DefaultValue is { Length: > 0 } value)

@@ -6,58 +6,104 @@ namespace GoQueue.Schemas.ProtobufSchemas;
 /// Whether messages written with one schema can be read with another. Fields may come and go, because their numbers say what they are; what a number stands for may change only to what has the same
 /// bytes, and a message type that may come has to be there.
 /// </summary>
-internal static class ProtobufComparison
+internal sealed class ProtobufComparison
 {
-    public static IReadOnlyList<string> Compare(ProtoModel reader, ProtoModel writer) =>
-        [.. writer.Own.Where(static message => !message.IsMapEntry).SelectMany(written => reader.Message(written.Name) is { } expected
-            ? Compare(expected, written)
-            : [$"{written.Name}: the writer may write this message type, which the reader does not define"])];
+    private readonly HashSet<(ProtoMessage, ProtoMessage)> seen = [];
+    private readonly Queue<(ProtoMessage Expected, ProtoMessage Written)> pending = [];
 
-    private static IEnumerable<string> Compare(ProtoMessage expected, ProtoMessage written)
+    public static IReadOnlyList<string> Compare(ProtoModel reader, ProtoModel writer, Findings findings) =>
+        [.. new ProtobufComparison().CompareAll(reader, writer, findings).Take(Findings.MaxCount)];
+
+    /// <summary>Compares the writer's own message types and every imported type that their fields use, each pair once.</summary>
+    private IEnumerable<string> CompareAll(ProtoModel reader, ProtoModel writer, Findings findings)
     {
-        foreach (ProtoField field in expected.Fields.Values.OrderBy(static field => field.Number))
+        foreach (ProtoMessage written in writer.Own.Where(static message => !message.IsMapEntry))
         {
-            if (!written.Fields.TryGetValue(field.Number, out ProtoField? other))
+            if (reader.Message(written.Name) is { } expected)
             {
-                if (field.IsRequired)
-                {
-                    yield return $"{expected.Name}.{field.Name}: the required field may be missing";
-                }
+                Enqueue(expected, written);
             }
-            else if (WhyNot(field, other) is { } why)
+            else
             {
-                yield return $"{expected.Name}.{field.Name}: {why}";
+                yield return $"{written.Name}: the writer may write this message type, which the reader does not define";
             }
         }
 
-        foreach (ProtoField gone in written.Fields.Values.Where(field => !expected.Fields.ContainsKey(field.Number)).OrderBy(static field => field.Number))
+        while (pending.TryDequeue(out (ProtoMessage Expected, ProtoMessage Written) pair))
         {
-            if (gone.OneOf is not null && expected.Fields.Values.Any(field => field.OneOf == gone.OneOf))
+            findings.Spend(16 * (1 + pair.Expected.Fields.Count + pair.Written.Fields.Count));
+            foreach (string reason in CompareFields(pair.Expected, pair.Written).Concat(CompareOneOfs(pair.Expected, pair.Written)))
             {
-                yield return $"{written.Name}.{gone.Name}: the writer may set this field of oneof '{gone.OneOf}', but the reader's oneof lacks it";
-            }
-
-            if (gone.IsRequired)
-            {
-                yield return $"{written.Name}.{gone.Name}: the reader's schema lacks this required field";
-            }
-        }
-
-        foreach (IGrouping<string, ProtoField> choice in expected.Fields.Values.Where(static field => field.OneOf is not null).GroupBy(static field => field.OneOf!))
-        {
-            if (choice.Count(field => written.Fields.TryGetValue(field.Number, out ProtoField? other) && other.OneOf is null) > 1)
-            {
-                yield return $"{expected.Name}.{choice.Key}: the writer may set several fields of this oneof, but the reader expects only one";
+                yield return reason;
             }
         }
     }
+
+    private void Enqueue(ProtoMessage? expected, ProtoMessage? written)
+    {
+        if (expected is not null && written is not null && seen.Add((expected, written)))
+        {
+            pending.Enqueue((expected, written));
+        }
+    }
+
+    private IEnumerable<string> CompareFields(ProtoMessage expected, ProtoMessage written)
+    {
+        foreach (ProtoField field in expected.Fields.Values.OrderBy(static field => field.Number))
+        {
+            ProtoField? other = written.Fields.GetValueOrDefault(field.Number);
+            if (field.IsRequired && other is not { IsRequired: true })
+            {
+                yield return $"{expected.Name}.{field.Name}: the required field may be missing";
+            }
+            else if (other is not null && WhyNot(field, other) is { } why)
+            {
+                yield return $"{expected.Name}.{field.Name}: {why}";
+            }
+            else
+            {
+                Enqueue(field.Message, other?.Message);
+            }
+        }
+
+        foreach (ProtoField removed in written.Fields.Values.Where(field => field.IsRequired && !expected.Fields.ContainsKey(field.Number)))
+        {
+            yield return $"{written.Name}.{removed.Name}: the reader's schema lacks this required field";
+        }
+    }
+
+    /// <summary>The name of a oneof is not encoded, so oneofs are matched by the numbers of their fields.</summary>
+    private static IEnumerable<string> CompareOneOfs(ProtoMessage expected, ProtoMessage written)
+    {
+        ILookup<string, ProtoField> readerOneOfs = OneOfsOf(expected);
+        foreach (IGrouping<string, ProtoField> oneOf in OneOfsOf(written))
+        {
+            bool remains = readerOneOfs.Contains(oneOf.Key) || oneOf.Any(field => expected.Fields.ContainsKey(field.Number));
+            foreach (ProtoField removed in oneOf.Where(field => remains && !expected.Fields.ContainsKey(field.Number)))
+            {
+                yield return $"{written.Name}.{removed.Name}: the writer may set this field of oneof '{oneOf.Key}', but the reader's oneof lacks it";
+            }
+        }
+
+        foreach (IGrouping<string, ProtoField> oneOf in readerOneOfs)
+        {
+            IEnumerable<ProtoField> independent = oneOf.Select(field => written.Fields.GetValueOrDefault(field.Number)).OfType<ProtoField>()
+                .DistinctBy(static field => (field.OneOf, field.OneOf is null ? field.Number : 0));
+            if (independent.Skip(1).Any())
+            {
+                yield return $"{expected.Name}.{oneOf.Key}: the writer may set several fields of this oneof, but the reader expects only one";
+            }
+        }
+    }
+
+    private static ILookup<string, ProtoField> OneOfsOf(ProtoMessage message) =>
+        message.Fields.Values.Where(static field => field.OneOf is not null).ToLookup(static field => field.OneOf!);
 
     private static string? WhyNot(ProtoField expected, ProtoField written)
     {
         (string kind, string other) = (Bytes(expected.Kind), Bytes(written.Kind));
         return kind != other ? $"the writer may write {Describe(written)}, but the reader expects {Describe(expected)}"
-            : expected.Message is { IsMapEntry: false } && expected.Message.Name != written.Message?.Name ? $"the writer may write {written.Message?.Name}, but the reader expects {expected.Message.Name}"
-            : expected.Message is { IsMapEntry: true } entry && written.Message is { IsMapEntry: true } from ? Compare(entry, from).FirstOrDefault()
+            : expected.Message is { IsMapEntry: false } && expected.Message.LocalName != written.Message?.LocalName ? $"the writer may write {written.Message?.Name}, but the reader expects {expected.Message.Name}"
             : expected.IsRepeated != written.IsRepeated && kind is not ("text" or "message") ? $"the writer may write {(written.IsRepeated ? "a list" : "one value")}, but the reader expects {(expected.IsRepeated ? "a list" : "one value")}"
             : null;
     }

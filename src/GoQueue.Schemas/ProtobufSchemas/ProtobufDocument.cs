@@ -30,10 +30,12 @@ internal sealed class ProtobufDocument : SchemaDocument
         }
     }
 
-    public static Result<SchemaDocument> Parse(SchemaSource source)
+    /// <param name="firstLine">The line on which the text started before it was trimmed.</param>
+    public static Result<SchemaDocument> Parse(SchemaSource source, int firstLine)
     {
         string text = ReadDescriptor(source.Text) is { } descriptor ? ProtoPrinter.Print(descriptor) : source.Text;
-        FileDescriptorSet files = new() { FileSystem = new NoFiles() };
+        FileDescriptorSet files = new() { FileSystem = new BuiltInImports() };
+        files.AddImportPath(string.Empty);
         foreach (ReferencedSchema reference in source.Closure())
         {
             Add(files, reference.Reference.Name, reference.Source.Text);
@@ -41,13 +43,13 @@ internal sealed class ProtobufDocument : SchemaDocument
 
         Add(files, MainFile, text);
         files.Process();
-        if (files.GetErrors().Where(static error => error.IsError).Select(static error => $"line {error.LineNumber}: {error.Message}").Take(Findings.MaxCount).ToArray() is { Length: > 0 } errors)
+        if (RootCauses(files, firstLine) is { Length: > 0 } errors)
         {
             return SchemaParser.Invalid(SchemaType.Protobuf, string.Join("; ", errors));
         }
 
         FileDescriptorProto main = files.Files.Single(static file => file.Name == MainFile);
-        return main.MessageTypes.Count == 0
+        return main.MessageTypes.Count + main.EnumTypes.Count + main.Extensions.Count == 0
             ? SchemaParser.Invalid(SchemaType.Protobuf, "it defines no message type")
             : new ProtobufDocument(source, text, main, ProtoModel.Of(files.Files, main));
     }
@@ -65,6 +67,11 @@ internal sealed class ProtobufDocument : SchemaDocument
     /// <summary>Some clients leave the message type out.</summary>
     private protected override bool Fits(ReadOnlySpan<byte> payload, bool isFramed, PayloadCheck check)
     {
+        if (Model.Roots.Count == 0)
+        {
+            return check.Fail("the schema defines no message type and can only be imported");
+        }
+
         PayloadReader from = new(payload, check);
         check.IsReporting = false;
         bool fits = isFramed && TypeOf(ref from) is { } type && ProtobufWalk.Read(ref from, type);
@@ -97,7 +104,17 @@ internal sealed class ProtobufDocument : SchemaDocument
         return type;
     }
 
-    private protected override IReadOnlyList<string> Compare(SchemaDocument writer) => ProtobufComparison.Compare(Model, ((ProtobufDocument)writer).Model);
+    private protected override IReadOnlyList<string> Compare(SchemaDocument writer, Findings findings) => ProtobufComparison.Compare(Model, ((ProtobufDocument)writer).Model, findings);
+
+    /// <summary>Omits consequential errors: the parser's complaints after a syntax error, and the types that an earlier error left undefined.</summary>
+    private static string[] RootCauses(FileDescriptorSet files, int firstLine)
+    {
+        ProtoBuf.Reflection.Error[] all = Array.FindAll(files.GetErrors(), static error => error.IsError);
+        ProtoBuf.Reflection.Error[] causes = Array.FindAll(all, static error => !error.Message.StartsWith("type not found", StringComparison.Ordinal));
+        int syntax = Array.FindIndex(causes, static error => error.Message.Split(' ')[0] is "syntax" or "expected" or "Unable" or "unknown");
+        return [.. (syntax >= 0 ? causes[..(syntax + 1)] : causes.Length > 0 ? causes : all).Take(Findings.MaxCount).Select(error =>
+            error.File is null or MainFile ? $"line {firstLine - 1 + error.LineNumber}: {error.Message}" : $"{error.File}, line {error.LineNumber}: {error.Message}")];
+    }
 
     private static void Add(FileDescriptorSet files, string name, string text)
     {
@@ -157,13 +174,5 @@ internal sealed class ProtobufDocument : SchemaDocument
         }
 
         return deepest;
-    }
-
-    /// <summary>Imports are among the references of the schema, or Google's own, which the library has.</summary>
-    private sealed class NoFiles : IFileSystem
-    {
-        public bool Exists(string path) => false;
-
-        public TextReader OpenText(string path) => throw new NotSupportedException(path);
     }
 }

@@ -37,6 +37,24 @@ public sealed class RegistryTests
     }
 
     [Fact]
+    public async Task A_schema_of_an_earlier_release_can_be_imported_used_and_corrected_but_not_newly_registered()
+    {
+        const string Text = """{"type":"record","name":"R","fields":[{"name":"a","type":"int","default":null}]}""";
+        SchemaDraft draft = new(SchemaType.Avro, Text, []);
+        CancellationToken none = CancellationToken.None;
+        await using TestBroker broker = TestBroker.Open();
+        await broker.Schemas.SetModeAsync("old", SchemaMode.Import, isForced: false, none);
+        SchemaImage imported = (await broker.Schemas.RegisterAsync("old", draft with { Id = 7, Version = 1 }, none)).Value.Schema;
+        await broker.Schemas.SetModeAsync("old", null, isForced: false, none);
+
+        Assert.Equal("""{"a":1}""", broker.Schemas.Decode(imported, [2], isFramed: false).Value);
+        Assert.Equal(7, (await broker.Schemas.RegisterAsync("old", draft, none)).Value.Schema.Id);
+        Assert.Equal(7, (await broker.Schemas.LookUpAsync("old", draft, includesDeleted: false, none)).Value.Schema.Id);
+        Assert.Equal(ErrorCode.InvalidSchema, (await broker.Schemas.RegisterAsync("new", draft, none)).Error.Code);
+        Assert.True((await broker.Schemas.RegisterAsync("old", draft with { Text = Text.Replace("null", "0") }, none)).IsOk);
+    }
+
+    [Fact]
     public void What_was_parsed_is_kept_up_to_a_bound_and_what_is_in_use_stays()
     {
         SchemaDocuments documents = new();
