@@ -52,7 +52,7 @@ internal sealed class BrokerServices
             Groups = groups,
             Redrives = redrives,
             Delayed = new DelayedRequests(Leader.Routes, Leader.Clock),
-            Schedules = new ScheduleRequests(Leader.Routes, Leader.Clock),
+            Schedules = new ScheduleRequests(Leader.Routes, new FormatGate(metadata, environment.Peers), Leader.Clock),
             Transactions = Leader.Coordinator,
             Quotas = Quotas,
             Schemas = new SchemaRequests(environment, metadata, Leader.Documents),

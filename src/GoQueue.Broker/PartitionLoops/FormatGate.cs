@@ -17,6 +17,9 @@ internal sealed class FormatGate(IMetadataLog metadata, IPeerTransport? peers)
     public Error? Refuse(OperationKind operation) =>
         operation is OperationKind.ScheduleMessages or OperationKind.CreateSchedule && metadata.Image.Level == FormatLevel.First ? Refusal() : null;
 
+    /// <summary>Returns an error (InvalidArgument) if the cluster has not reached the format level.</summary>
+    public Error? Require(byte level) => metadata.Image.Level < level ? Refusal() : null;
+
     private static bool IsNew(in RecordBatchHeader header) => header.Compression > CompressionCodec.Snappy || header.HasMessageIds || header.HasFairnessKeys;
 
     private Error Refusal() => CommandLevel.Refuse(metadata.Image, node => peers?.LevelOf(node));

@@ -12,6 +12,8 @@ internal sealed class RuleOptions
     private readonly Option<TimeSpan?> every = OptionOf.Duration("--every", "Interval between messages, at least one second.");
     private readonly Option<string?> cron = OptionOf.Text(
         "--cron", "Cron expression: minute, hour, day of month, month, day of week. With six fields, the first is seconds.", "EXPRESSION");
+    private readonly Option<bool> legacyCron = OptionOf.Flag(
+        "--legacy-cron", "With --cron: require both the day of month and the day of week to match, instead of either.");
     private readonly Option<string?> timeZone = OptionOf.Text(
         "--time-zone", "With --cron: IANA time zone of the expression. Default: UTC.", "ZONE");
     private readonly Option<string?> startAt = OptionOf.Text(
@@ -19,7 +21,7 @@ internal sealed class RuleOptions
 
     public void AddTo(Command command)
     {
-        foreach (Option option in new Option[] { every, cron, timeZone, startAt })
+        foreach (Option option in new Option[] { every, cron, legacyCron, timeZone, startAt })
         {
             command.Options.Add(option);
         }
@@ -32,6 +34,7 @@ internal sealed class RuleOptions
     {
         session.Exclusive(every, cron);
         session.Exclusive(every, timeZone);
+        session.Exclusive(every, legacyCron);
         if (!IsGiven(session))
         {
             throw CommandFailure.Usage(
@@ -39,6 +42,7 @@ internal sealed class RuleOptions
         }
 
         ScheduleRule rule = session.Get(every) is { } interval ? ScheduleRule.OfInterval(interval) : ScheduleRule.OfCron(session.Get(cron)!, session.Get(timeZone) ?? "UTC");
+        rule = rule with { IsLegacyCron = session.Get(legacyCron) };
         return rule with { StartAt = session.Get(startAt) is { } time ? DeliveryTime.Read(session, time) : null };
     }
 }

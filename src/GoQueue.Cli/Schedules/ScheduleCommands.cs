@@ -196,6 +196,11 @@ internal static class ScheduleCommands
         else
         {
             document["cron"] = schedule.Rule.Cron;
+            if (schedule.Rule.IsLegacyCron)
+            {
+                document["legacyCron"] = true;
+            }
+
             document["timeZone"] = schedule.Rule.TimeZone;
         }
 
@@ -203,7 +208,9 @@ internal static class ScheduleCommands
         return document;
     }
 
-    private static string Rule(ScheduleRule rule) => rule.Every is { } every ? $"every {DurationText.Format(every)}" : $"{rule.Cron} {rule.TimeZone}";
+    private static string Rule(ScheduleRule rule) => rule.Every is { } every
+        ? $"every {DurationText.Format(every)}"
+        : $"{rule.Cron} {rule.TimeZone}{(rule.IsLegacyCron ? " (legacy cron)" : string.Empty)}";
 
     private static string Text(DateTimeOffset time) => InstantText.Format(time.ToUnixTimeMilliseconds());
 }

@@ -182,6 +182,7 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
             JsonElement about = saved.About;
             ScheduleRule rule = about.GetProperty("cron").GetString() is { } cron ? ScheduleRule.OfCron(cron, about.GetProperty("timeZone").GetString() ?? "UTC")
                 : ScheduleRule.OfInterval(TimeSpan.FromMilliseconds(about.GetProperty("everyMs").GetInt64()));
+            rule = rule with { IsLegacyCron = !about.TryGetProperty("legacyCron", out JsonElement legacy) || legacy.GetBoolean() };
             DateTimeOffset? start = about.GetProperty("startAtMs") is { ValueKind: JsonValueKind.Number } at ? DateTimeOffset.FromUnixTimeMilliseconds(at.GetInt64()) : null;
             ProducerMessage message = saved.Message.Onto(new ProducerMessage(null, null), null) with { Timestamp = null, Partition = about.GetProperty(MessageFile.Inner).GetProperty("partition").GetInt32() };
             await client.Schedules.CreateAsync(topic.Name, about.GetProperty("name").GetString()!, rule with { StartAt = start }, message, cancel);

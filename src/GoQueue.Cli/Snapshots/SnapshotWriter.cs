@@ -119,6 +119,7 @@ internal sealed class SnapshotWriter(
                 ["name"] = schedule.Name,
                 ["everyMs"] = (long?)schedule.Rule.Every?.TotalMilliseconds,
                 ["cron"] = schedule.Rule.Cron,
+                ["legacyCron"] = schedule.Rule.IsLegacyCron,
                 ["timeZone"] = schedule.Rule.TimeZone,
                 ["startAtMs"] = schedule.Rule.StartAt?.ToUnixTimeMilliseconds(),
                 [MessageFile.Inner] = MessageJson.Of(PrintedMessage.Of(schedule)),

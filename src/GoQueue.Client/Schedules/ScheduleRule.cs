@@ -24,6 +24,12 @@ public sealed record ScheduleRule
     /// </summary>
     public DateTimeOffset? StartAt { get; init; }
 
+    /// <summary>
+    /// If true, a day must match both the day of month and the weekday of <see cref="Cron"/>, instead of either as in crontab.
+    /// The broker sets it on schedules that an earlier release created with that meaning.
+    /// </summary>
+    public bool IsLegacyCron { get; init; }
+
     /// <summary>Creates a rule with a fixed interval.</summary>
     /// <param name="every">The interval between messages, 1 second to ten years.</param>
     public static ScheduleRule OfInterval(TimeSpan every) => new() { Every = every };
@@ -37,12 +43,14 @@ public sealed record ScheduleRule
     {
         EveryMs = (long)(Every ?? default).TotalMilliseconds,
         Cron = Cron ?? string.Empty,
+        LegacyCron = IsLegacyCron,
         TimeZone = TimeZone ?? string.Empty,
         StartAtMs = Math.Max(0, StartAt?.ToUnixTimeMilliseconds() ?? 0),
     };
 
     internal static ScheduleRule Of(Contracts.V1.ScheduleRule rule) => (rule.Cron.Length > 0 ? OfCron(rule.Cron, rule.TimeZone) : OfInterval(TimeSpan.FromMilliseconds(rule.EveryMs))) with
     {
+        IsLegacyCron = rule.HasLegacyCron ? rule.LegacyCron : rule.Cron.Length > 0,
         StartAt = rule.StartAtMs == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(rule.StartAtMs),
     };
 }

@@ -1,7 +1,10 @@
+using System.Buffers;
 using System.Globalization;
 using GoQueue.Broker.Delayed;
+using GoQueue.Broker.Delayed.Operations;
 using GoQueue.Broker.Delayed.Recurring;
 using GoQueue.Core;
+using GoQueue.Core.Fields;
 
 namespace GoQueue.Broker.Tests.Delayed;
 
@@ -11,6 +14,12 @@ public sealed class RecurrenceTests
     [Theory]
     [InlineData("0 9 * * MON-FRI", "2026-01-30T00:00:00Z", "2026-01-30T08:00:00Z 2026-02-02T08:00:00Z")]
     [InlineData("*/20 * * * * *", "2026-01-30T00:00:05Z", "2026-01-30T00:00:20Z 2026-01-30T00:00:40Z")]
+    [InlineData("0 6 1 * 2", "2026-01-26T00:00:00Z", "2026-01-27T05:00:00Z 2026-02-01T05:00:00Z 2026-02-03T05:00:00Z")]
+    [InlineData("0 0 6 1 * TUE", "2026-08-31T00:00:00Z", "2026-09-01T04:00:00Z 2026-09-08T04:00:00Z")]
+    [InlineData("0 6 30 2 MON", "2026-01-26T00:00:00Z", "2026-02-02T05:00:00Z 2026-02-09T05:00:00Z")]
+    [InlineData("0 6 */2 * 2", "2026-02-01T00:00:00Z", "2026-02-03T05:00:00Z 2026-02-17T05:00:00Z")]
+    [InlineData("0 0 12 * * ?", "2026-02-01T00:00:00Z", "2026-02-01T11:00:00Z 2026-02-02T11:00:00Z")]
+    [InlineData("0 0 12 ? * MON#1", "2026-02-01T00:00:00Z", "2026-02-02T11:00:00Z 2026-03-02T11:00:00Z")]
     [InlineData("@daily", "2026-01-30T00:00:00Z", "2026-01-30T23:00:00Z 2026-01-31T23:00:00Z")]
     [InlineData("0 0 29 2 *", "2026-01-30T00:00:00Z", "2028-02-28T23:00:00Z 2032-02-28T23:00:00Z")]
 
@@ -37,6 +46,26 @@ public sealed class RecurrenceTests
         Assert.Equal(runs[^1], Text(recurrence.Newest(At(runs[0]), new UnixMillis(next.Value + 1000))));
     }
 
+    [Theory]
+    [InlineData("0 6 1 * 2", true, "2026-09-01T06:00:00Z")]
+    [InlineData("0 12 * * ? *", true, "2026-01-30T00:12:00Z")]
+    [InlineData("0 0 12 ? * 2", true, "2026-02-03T12:00:00Z")]
+    [InlineData("0 6 * * 2", false, "2026-02-03T06:00:00Z")]
+    public void An_expression_stored_at_level_1_keeps_its_meaning(string cron, bool isLegacy, string next)
+    {
+        ArrayBufferWriter<byte> stored = new();
+        stored.WriteInt64(0);
+        stored.WriteInt64(-1);
+        stored.WriteName(cron);
+        stored.WriteName("UTC");
+
+        ScheduleRule rule = Checked(ScheduleRules.Read(stored.WrittenSpan));
+
+        Assert.Equal(isLegacy, rule.IsLegacyCron);
+        Assert.Equal(next, Text(Recurrence.Of(rule, out _).Next(At("2026-01-30T00:00:00Z"))!.Value));
+        Assert.Equal(stored.WrittenSpan.ToArray(), ScheduleRules.Write(rule));
+    }
+
     [Fact]
     public void An_interval_counts_from_its_start_or_from_the_last_run()
     {
@@ -53,6 +82,11 @@ public sealed class RecurrenceTests
     [Theory]
     [InlineData("0 9 * *", "UTC", "has 4 fields")]
     [InlineData("0 9 * * * * 2026", "UTC", "has 7 fields")]
+    [InlineData("0 12 * * ? *", "UTC", "AWS")]
+    [InlineData("0 12 ? * 2 *", "UTC", "AWS")]
+    [InlineData("cron(0 12 * * ? *)", "UTC", "AWS")]
+    [InlineData("0 0 12 ? * 2-6", "UTC", "Quartz")]
+    [InlineData("0 0 12 ? * 6#3", "UTC", "Quartz")]
     [InlineData("0 25 * * *", "UTC", "Hours")]
     [InlineData("every day", "UTC", "has 2 fields")]
     [InlineData("@daily\0é", "UTC", "printable ASCII characters")]

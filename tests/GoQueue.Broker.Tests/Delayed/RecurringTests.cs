@@ -1,8 +1,13 @@
 using GoQueue.Broker.Delayed;
+using GoQueue.Broker.Delayed.Recurring;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Tests.Controller;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Core.Records;
+using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Topics;
 using GoQueue.Storage.Directories;
 using GoQueue.Testing;
@@ -127,6 +132,42 @@ public sealed class RecurringTests
         WaitingMessage next = Assert.Single((await broker.Delayed.ListAsync(Topic(broker, partition), 10, default)).Value.Messages);
         Error refused = await broker.Delayed.CancelAsync(new TopicPartition(partition.Topic, next.Partition), next.Offset, default);
         Assert.Contains("'pulse'", refused.Detail, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("0 6 1 * 2")]
+    [InlineData("0 12 * * ? *")]
+    public async Task Re_creating_a_legacy_schedule_keeps_its_meaning(string cron)
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("reports");
+        ScheduleRule rule = new() { Cron = cron };
+        ScheduleDescription stored = (await CreateAsync(broker, partition, "old", rule with { IsLegacyCron = true })).Value;
+
+        ScheduleDescription again = (await CreateAsync(broker, partition, "old", rule)).Value;
+
+        Assert.Equal((true, stored.NextRun), (again.Rule.IsLegacyCron, again.NextRun));
+        Assert.Equal(ErrorCode.ScheduleAlreadyExists, (await CreateAsync(broker, partition, "old", EveryMinute)).Error.Code);
+    }
+
+    [Fact]
+    public async Task Matching_either_day_field_needs_format_level_2()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicImage topic = Topic(broker, await broker.CreateAsync("reports"));
+        SharedMetadata cluster = new();
+        await using NodeMetadata metadata = cluster.Join(new NodeId("n1"));
+        cluster.Decide(new FormClusterCommand("cluster") { Level = FormatLevel.One });
+        ScheduleRequests schedules = new(broker.Routes, new FormatGate(metadata, null), broker.Time);
+        using SharedBuffer batch = Batches.Of("ping");
+
+        Assert.True((await CreateCronAsync("weekly", "0 6 * * 2")).IsOk);
+        Assert.Contains("older nodes", (await CreateCronAsync("either", "0 6 1 * 2")).Error.Detail, StringComparison.Ordinal);
+        cluster.Decide(new RaiseLevelCommand(FormatLevel.Two));
+        Assert.False((await CreateCronAsync("either", "0 6 1 * 2")).Value.Rule.IsLegacyCron);
+
+        ValueTask<Result<ScheduleDescription>> CreateCronAsync(string name, string cron) =>
+            schedules.CreateAsync(topic, name, new ScheduleRule { Cron = cron }, null, batch.Span.ToArray(), default);
     }
 
     [Fact]

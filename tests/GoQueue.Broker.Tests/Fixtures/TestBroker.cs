@@ -104,6 +104,8 @@ internal sealed class TestBroker : IAsyncDisposable
 
     public IDelayedRequests Delayed => node.Api.Delayed;
 
+    public IPartitionRoutes Routes => node.Services.Leader.Routes;
+
     public IScheduleRequests Schedules => node.Api.Schedules;
 
     public ISchemaRequests Schemas => node.Api.Schemas;

@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using GoQueue.Cli.Tests.Running;
@@ -96,6 +97,43 @@ public sealed class SnapshotTests(RunningBroker broker) : IClassFixture<RunningB
         Assert.Contains("acme", (await other.RunAsync("tenant", "list")).Text, StringComparison.Ordinal);
         Assert.Equal(3 + 1, JsonDocument.Parse((await other.RunAsync("delayed", "stats", topic, "-o", "json")).Output).RootElement.GetProperty("pending").GetInt64()); // and the next run of the schedule
         await other.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Restored_schedules_keep_their_meaning_in_old_and_new_backups()
+    {
+        using TempFolder folder = new();
+        string backup = Path.Combine(folder.Path, "backup"), topic = await broker.CreateTopicAsync("--partitions", "1");
+        string[] options = ["--cron", "0 6 1 * 2", "--start-at", "2040-01-02", "-m", "x", "--header", "goqueue-ttl-ms=777"];
+        await RunAsync(["schedule", "create", topic, "new", .. options]);
+        await RunAsync(["schedule", "create", topic, "old", "--legacy-cron", .. options]);
+        await RunAsync("snapshot", "create", backup, "--topic", topic);
+
+        // Earlier releases wrote no legacyCron field, and stored unreadable TTL headers.
+        string path = Path.Combine(backup, topic, "schedules.jsonl.gz");
+        using StreamReader saved = new(new GZipStream(new MemoryStream(await File.ReadAllBytesAsync(path)), CompressionMode.Decompress));
+        string lines = await saved.ReadToEndAsync();
+        Assert.Contains("\"legacyCron\":true,", lines, StringComparison.Ordinal);
+        await using (StreamWriter edited = new(new GZipStream(File.Create(path), CompressionMode.Compress)))
+        {
+            await edited.WriteAsync(lines
+                .Replace("\"legacyCron\":true,", string.Empty, StringComparison.Ordinal)
+                .Replace("\"777\"", "\"soon\"", StringComparison.Ordinal));
+        }
+
+        await RunAsync("topic", "delete", topic);
+        await RunAsync("snapshot", "restore", backup);
+
+        Assert.Contains("2040-01-03", await RunAsync("schedule", "next", topic, "new", "--count", "1"), StringComparison.Ordinal);
+        Assert.Contains("2040-05-01", await RunAsync("schedule", "next", topic, "old", "--count", "1"), StringComparison.Ordinal);
+        await RunAsync("topic", "delete", topic);
+
+        async Task<string> RunAsync(params string[] arguments)
+        {
+            CommandOutcome outcome = await broker.RunAsync(arguments);
+            Assert.True(outcome.Code == 0, outcome.Error);
+            return outcome.Text;
+        }
     }
 
     private async Task<string[]> MessagesAsync(string topic)

@@ -11,6 +11,9 @@ public sealed record ScheduleRule
     /// <summary>Five fields, or six with seconds first; empty with an interval.</summary>
     public string Cron { get; init; } = string.Empty;
 
+    /// <summary>Whether the expression has its format level 1 meaning: a day must match both the day of month and the weekday.</summary>
+    public bool IsLegacyCron { get; init; }
+
     /// <summary>IANA name of the zone that the cron expression is read in; empty is UTC.</summary>
     public string TimeZone { get; init; } = string.Empty;
 

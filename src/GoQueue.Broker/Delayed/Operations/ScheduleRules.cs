@@ -1,4 +1,5 @@
 using System.Buffers;
+using GoQueue.Broker.Delayed.Recurring;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
 
@@ -8,6 +9,10 @@ namespace GoQueue.Broker.Delayed.Operations;
 internal static class ScheduleRules
 {
     private const int MaxText = 1000;
+    private const byte CrontabMarker = 1;
+
+    /// <summary>Returns true if nodes at format level 1 would run the expression at other times.</summary>
+    public static bool NeedsLevelTwo(ScheduleRule rule) => !rule.IsLegacyCron && CronSyntax.DiffersFromLegacy(rule.Cron);
 
     public static byte[] Write(ScheduleRule rule)
     {
@@ -16,6 +21,11 @@ internal static class ScheduleRules
         to.WriteInt64(rule.StartAt.Value);
         to.WriteName(rule.Cron);
         to.WriteName(rule.TimeZone);
+        if (NeedsLevelTwo(rule))
+        {
+            to.WriteByte(CrontabMarker);
+        }
+
         return to.WrittenSpan.ToArray();
     }
 
@@ -30,6 +40,15 @@ internal static class ScheduleRules
             Cron = from.ReadName(MaxText),
             TimeZone = from.ReadName(MaxText),
         };
+        if (from.IsAtEnd)
+        {
+            rule = rule with { IsLegacyCron = CronSyntax.DiffersFromLegacy(rule.Cron) };
+        }
+        else if (from.ReadByte() != CrontabMarker)
+        {
+            return new ScheduleRule();
+        }
+
         return from.IsAtEnd && rule.StartAt >= UnixMillis.None ? rule : new ScheduleRule();
     }
 }

@@ -12,17 +12,15 @@ internal sealed class Recurrence
     private const long ShortestMillis = 1000;
     private const long LongestMillis = 3660L * 24 * 3600 * 1000;
 
-    private const int MaxCronLength = 1000;
-
     /// <summary>The end of the year 9999.</summary>
     private static readonly long End = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
-    private readonly CronExpression? cron;
+    private readonly CronExpression[]? cron;
     private readonly TimeZoneInfo zone;
     private readonly long every;
     private readonly long start; // -1: none
 
-    private Recurrence(ScheduleRule rule, CronExpression? cron, TimeZoneInfo zone)
+    private Recurrence(ScheduleRule rule, CronExpression[]? cron, TimeZoneInfo zone)
     {
         this.cron = cron;
         this.zone = zone;
@@ -56,12 +54,12 @@ internal sealed class Recurrence
             return unknown;
         }
 
-        if (!TryParse(rule.Cron, out CronExpression? cron, out string mistake))
+        if (!CronSyntax.Parse(rule.Cron, rule.IsLegacyCron).TryGet(out CronExpression[]? cron, out Error invalid))
         {
-            return Wrong(mistake);
+            return invalid;
         }
 
-        ScheduleRule checkedRule = rule with { Cron = string.Join(' ', Fields(rule.Cron)), TimeZone = zone.Id };
+        ScheduleRule checkedRule = rule with { Cron = CronSyntax.Normalize(rule.Cron), TimeZone = zone.Id };
         return new Recurrence(checkedRule, cron, zone).Next(now) is null ? Wrong(
             $"the cron expression '{rule.Cron}' never matches: the date does not exist") : checkedRule;
     }
@@ -70,7 +68,7 @@ internal sealed class Recurrence
     public static Recurrence Of(ScheduleRule rule, out bool isZoneKnown)
     {
         isZoneKnown = TimeZones.Find(rule.TimeZone).TryGet(out TimeZoneInfo? zone, out _);
-        CronExpression? cron = TryParse(rule.Cron, out CronExpression? parsed, out _) ? parsed : null;
+        CronExpression[]? cron = CronSyntax.Parse(rule.Cron, rule.IsLegacyCron).TryGet(out CronExpression[]? parsed, out _) ? parsed : null;
         return new Recurrence(rule, cron, zone ?? TimeZoneInfo.Utc);
     }
 
@@ -85,7 +83,8 @@ internal sealed class Recurrence
 
         if (cron is not null)
         {
-            return cron.GetNextOccurrence(DateTimeOffset.FromUnixTimeMilliseconds(after.Value), zone) is { } next ? new UnixMillis(next.ToUnixTimeMilliseconds()) : null;
+            DateTimeOffset from = DateTimeOffset.FromUnixTimeMilliseconds(after.Value);
+            return cron.Min(one => one.GetNextOccurrence(from, zone)) is { } next ? new UnixMillis(next.ToUnixTimeMilliseconds()) : null;
         }
 
         long phase = start < 0 ? 0 : (after.Value - start) % every;
@@ -101,45 +100,10 @@ internal sealed class Recurrence
             return new UnixMillis(upTo.Value - ((upTo.Value - from.Value) % every));
         }
 
-        DateTimeOffset? newest = cron.GetPreviousOccurrence(DateTimeOffset.FromUnixTimeMilliseconds(upTo.Value), zone, inclusive: true);
+        DateTimeOffset limit = DateTimeOffset.FromUnixTimeMilliseconds(upTo.Value);
+        DateTimeOffset? newest = cron.Max(one => one.GetPreviousOccurrence(limit, zone, inclusive: true));
         return newest is { } found && found.ToUnixTimeMilliseconds() > from.Value ? new UnixMillis(found.ToUnixTimeMilliseconds()) : from;
     }
-
-    private static bool TryParse(string text, out CronExpression? cron, out string mistake)
-    {
-        cron = null;
-        if (text.Length > MaxCronLength || text.Any(static c => c is > '~' or < ' ' and not '\t'))
-        {
-            mistake = $"the cron expression must consist of at most {MaxCronLength} printable ASCII characters";
-            return false;
-        }
-
-        string[] fields = Fields(text);
-        bool isMacro = text.TrimStart().StartsWith('@');
-        if (!isMacro && fields.Length is not (5 or 6))
-        {
-            mistake =
-                $"the cron expression '{text}' has {fields.Length} fields; expected five (minute hour day month weekday), or six with "
-                + "seconds first, for example '0 9 * * MON-FRI'";
-            return false;
-        }
-
-        try
-        {
-            cron = CronExpression.Parse(string.Join(' ', fields), fields.Length == 6 ? CronFormat.IncludeSeconds : CronFormat.Standard);
-            mistake = string.Empty;
-            return true;
-        }
-        catch (Exception refused) when (refused is CronFormatException or MissingSeedException)
-        {
-            mistake =
-                $"the cron expression '{text}' is invalid: {refused.Message.Trim()} The format is minute hour day month weekday, for "
-                + "example '0 9 * * MON-FRI'";
-            return false;
-        }
-    }
-
-    private static string[] Fields(string text) => text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
 
     private static Error Wrong(string why) => new(ErrorCode.InvalidArgument, why);
 }

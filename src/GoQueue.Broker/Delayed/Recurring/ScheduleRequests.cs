@@ -2,7 +2,9 @@ using System.Text;
 using GoQueue.Broker.Delayed.Operations;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Core.Records;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata.Topics;
@@ -11,9 +13,10 @@ using GoQueue.Partitions.Schedule;
 namespace GoQueue.Broker.Delayed.Recurring;
 
 /// <summary>Asks the leaders: a schedule is kept in the partition that its messages go to, so whoever knows only its name asks all partitions of the topic.</summary>
-internal sealed class ScheduleRequests(IPartitionRoutes routes, TimeProvider time, string? producer = null) : IScheduleRequests
+internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate formats, TimeProvider time, string? producer = null)
+    : IScheduleRequests
 {
-    public IScheduleRequests By(string? producer) => new ScheduleRequests(routes, time, producer);
+    public IScheduleRequests By(string? producer) => new ScheduleRequests(routes, formats, time, producer);
 
     public async ValueTask<Result<ScheduleDescription>> CreateAsync(
         TopicImage topic, string name, ScheduleRule rule, PartitionIndex? partition, ReadOnlyMemory<byte> batch, CancellationToken cancellationToken)
@@ -23,14 +26,25 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, TimeProvider tim
             return wrongName;
         }
 
+        if (!(await ListAsync(topic, cancellationToken)).TryGet(out ScheduleDescription[]? all, out Error unknown))
+        {
+            return unknown;
+        }
+
+        // Applications re-create their schedules at startup. A legacy schedule keeps its meaning until it is deleted.
+        if (all.Any(known => known.Name == name && known.Rule.IsLegacyCron))
+        {
+            rule = rule with { IsLegacyCron = true };
+        }
+
         if (!Recurrence.Check(rule, UnixMillis.From(time)).TryGet(out ScheduleRule? meant, out Error wrongRule))
         {
             return wrongRule;
         }
 
-        if (!(await ListAsync(topic, cancellationToken)).TryGet(out ScheduleDescription[]? all, out Error unknown))
+        if (ScheduleRules.NeedsLevelTwo(meant) && formats.Require(FormatLevel.Two) is { } tooEarly)
         {
-            return unknown;
+            return tooEarly with { Detail = $"the cron expression has both a day of month and a weekday; {tooEarly.Detail}" };
         }
 
         PartitionIndex home = partition ?? HomeOf(topic, name, batch.Span);

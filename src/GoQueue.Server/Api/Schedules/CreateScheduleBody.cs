@@ -23,6 +23,9 @@ internal sealed record CreateScheduleBody
     [Description("IANA name of the time zone for the cron expression. Default UTC.")]
     public string? TimeZone { get; init; }
 
+    [Description("If true, a day must match both the day of month and the weekday, instead of either as in crontab. Default false.")]
+    public bool? LegacyCron { get; init; }
+
     [Description(
         "Earliest time of a message: milliseconds since 1970 or RFC 3339 with a zone. For an interval schedule, this is the time of "
         + "the first message.")]

@@ -80,6 +80,9 @@ internal sealed record ScheduleAnswer
     [Description("Time zone of the cron expression.")]
     public string? TimeZone { get; init; }
 
+    [Description("If true, a day must match both the day of month and the weekday, instead of either as in crontab. Default false.")]
+    public bool? LegacyCron { get; init; }
+
     [Description("Milliseconds since 1970. Absent if the schedule started when it was created.")]
     public long? StartAt { get; init; }
 

@@ -38,7 +38,7 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
         Result<ScheduleDescription> created = !rest.Topics.Describe(body.Topic).TryGet(out TopicImage? topic, out Error refused) || !RuleOf(body.Every, body.Cron, body.TimeZone, body.StartAt).TryGet(out ScheduleRule? rule, out refused)
             || !Prepare(body.Message, topic).TryGet(out (PartitionIndex? Partition, byte[] Batch) message, out refused)
             ? refused
-            : await broker.Schedules.By(context.Caller().Author).CreateAsync(topic, body.Name, rule, message.Partition, message.Batch, context.RequestAborted);
+            : await broker.Schedules.By(context.Caller().Author).CreateAsync(topic, body.Name, rule with { IsLegacyCron = body.LegacyCron == true }, message.Partition, message.Batch, context.RequestAborted);
         if (created.IsOk)
         {
             context.Response.Headers.Location = $"/v1/schedules/{context.Shown(body.Topic)}/{body.Name}";
@@ -199,6 +199,10 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
         {
             json.WriteString("cron"u8, rule.Cron);
             json.WriteString("timeZone"u8, rule.TimeZone);
+            if (rule.IsLegacyCron)
+            {
+                json.WriteBoolean("legacyCron"u8, true);
+            }
         }
         else
         {

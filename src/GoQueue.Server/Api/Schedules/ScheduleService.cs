@@ -56,7 +56,7 @@ internal sealed class ScheduleService(BrokerPorts broker, TimeProvider time)
     private static ScheduleRule RuleOf(V1.ScheduleRule? rule) => rule is null ? new ScheduleRule()
         : rule.StartAtMs < 0 || rule.StartAtMs > DeliveryTimes.Latest.Value ? throw Refusal.Of(ErrorCode.InvalidArgument,
             $"{rule.StartAtMs} ms is not a time between the years 1970 and 9999")
-        : new ScheduleRule { EveryMillis = rule.EveryMs, Cron = rule.Cron, TimeZone = rule.TimeZone, StartAt = rule.StartAtMs == 0 ? UnixMillis.None : new UnixMillis(rule.StartAtMs) };
+        : new ScheduleRule { EveryMillis = rule.EveryMs, Cron = rule.Cron, IsLegacyCron = rule.LegacyCron, TimeZone = rule.TimeZone, StartAt = rule.StartAtMs == 0 ? UnixMillis.None : new UnixMillis(rule.StartAtMs) };
 
     private static V1.Schedule ToWire(TopicImage topic, ScheduleDescription schedule)
     {
@@ -66,7 +66,7 @@ internal sealed class ScheduleService(BrokerPorts broker, TimeProvider time)
             Topic = topic.Name,
             Name = schedule.Name,
             Partition = schedule.Partition.Value,
-            Rule = new V1.ScheduleRule { EveryMs = rule.EveryMillis, Cron = rule.Cron, TimeZone = rule.TimeZone, StartAtMs = Math.Max(0, rule.StartAt.Value) },
+            Rule = new V1.ScheduleRule { EveryMs = rule.EveryMillis, Cron = rule.Cron, LegacyCron = rule.IsLegacyCron, TimeZone = rule.TimeZone, StartAtMs = Math.Max(0, rule.StartAt.Value) },
             NextRunMs = schedule.NextRun.Value,
             Producer = schedule.Producer ?? string.Empty,
             Message = schedule.Batch.IsEmpty ? null : MessageConversion.ToWire(schedule.Batch.Span),
