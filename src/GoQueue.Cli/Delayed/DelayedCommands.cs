@@ -131,7 +131,7 @@ internal static class DelayedCommands
             {
                 (string name, string? key) = (session.Get(topic), session.Get(scheduleKey));
                 (int partition, long offset) = Place(session.Get(words)[..^1], key);
-                long time = Math.Max(0, DeliveryTime.Read(session, session.Get(words)[^1]).ToUnixTimeMilliseconds());
+                long time = Math.Max(0, InstantText.Read(session, session.Get(words)[^1]).ToUnixTimeMilliseconds());
                 DelayedMoveRequest request = plans.Ask(session, new DelayedMoveRequest { Topic = name, Partition = partition, Offset = offset, ScheduleKey = key ?? string.Empty, DeliverAtMs = time });
                 return await ChangeAsync(session, async () => await client.Delayed.MoveAsync(request, session.Cancel), "moved");
             }));

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using GoQueue.Cli.Failures;
 using GoQueue.Cli.Texts;
+using GoQueue.Core.Text;
 
 namespace GoQueue.Cli.Produce;
 
@@ -22,7 +23,13 @@ internal sealed class JsonLines(InputFiles files, TimeProvider time) : MessageSo
             }
 
             using JsonDocument document = Parse(line);
-            yield return JsonMessage.Read(document.RootElement, line, time.GetUtcNow());
+            OutgoingMessage message = JsonMessage.Read(document.RootElement, line, time.GetUtcNow());
+            if (message.Timestamp?.ToUnixTimeMilliseconds() is { } millis && TimeParser.CheckMillis(millis) is { } problem)
+            {
+                throw CommandFailure.Refused($"{line} is not a valid message: timestamp {millis} {problem}", "correct or omit the timestamp");
+            }
+
+            yield return message;
         }
     }
 

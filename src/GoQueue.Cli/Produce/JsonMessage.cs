@@ -112,9 +112,10 @@ internal static class JsonMessage
         }
 
         string text = value.ToString();
-        return (value.ValueKind == JsonValueKind.Number && value.TryGetInt64(out long millis)) || InstantText.TryParse(text, now, out millis)
-            ? DateTimeOffset.FromUnixTimeMilliseconds(millis)
-            : throw new FormatException($"timestamp '{text}' is not {InstantText.Expected}");
+        string? problem = value.ValueKind == JsonValueKind.Number && value.TryGetInt64(out long millis)
+            ? null
+            : InstantText.Parse(text, now, out millis);
+        return problem is null ? DateTimeOffset.FromUnixTimeMilliseconds(millis) : throw new FormatException($"timestamp '{text}' {problem}");
     }
 
     private static PriorityLane ReadPriority(JsonElement value)

@@ -213,7 +213,7 @@ internal sealed class ProduceOptions
             throw CommandFailure.Usage("--schedule-key requires a delayed message", "add --delay or --deliver-at");
         }
 
-        at = session.Get(DeliverAt) is { } time ? DeliveryTime.Read(session, time) : null;
+        at = session.Get(DeliverAt) is { } time ? InstantText.Read(session, time) : null;
         after = session.Get(Delay) ?? TimeSpan.Zero;
         return at is not null || session.IsGiven(Delay);
     }

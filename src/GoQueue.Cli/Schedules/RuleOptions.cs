@@ -43,6 +43,6 @@ internal sealed class RuleOptions
 
         ScheduleRule rule = session.Get(every) is { } interval ? ScheduleRule.OfInterval(interval) : ScheduleRule.OfCron(session.Get(cron)!, session.Get(timeZone) ?? "UTC");
         rule = rule with { IsLegacyCron = session.Get(legacyCron) };
-        return rule with { StartAt = session.Get(startAt) is { } time ? DeliveryTime.Read(session, time) : null };
+        return rule with { StartAt = session.Get(startAt) is { } time ? InstantText.Read(session, time) : null };
     }
 }

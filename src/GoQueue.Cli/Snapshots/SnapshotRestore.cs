@@ -3,6 +3,7 @@ using GoQueue.Cli.Failures;
 using GoQueue.Cli.Produce;
 using GoQueue.Client;
 using GoQueue.Contracts.V1;
+using GoQueue.Core.Text;
 using ScheduleRule = GoQueue.Client.ScheduleRule;
 
 namespace GoQueue.Cli.Snapshots;
@@ -183,10 +184,19 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
             ScheduleRule rule = about.GetProperty("cron").GetString() is { } cron ? ScheduleRule.OfCron(cron, about.GetProperty("timeZone").GetString() ?? "UTC")
                 : ScheduleRule.OfInterval(TimeSpan.FromMilliseconds(about.GetProperty("everyMs").GetInt64()));
             rule = rule with { IsLegacyCron = !about.TryGetProperty("legacyCron", out JsonElement legacy) || legacy.GetBoolean() };
-            DateTimeOffset? start = about.GetProperty("startAtMs") is { ValueKind: JsonValueKind.Number } at ? DateTimeOffset.FromUnixTimeMilliseconds(at.GetInt64()) : null;
+            DateTimeOffset? start = about.GetProperty("startAtMs") is { ValueKind: JsonValueKind.Number } at ? StartOf(rule, at.GetInt64()) : null;
             ProducerMessage message = saved.Message.Onto(new ProducerMessage(null, null), null) with { Timestamp = null, Partition = about.GetProperty(MessageFile.Inner).GetProperty("partition").GetInt32() };
             await client.Schedules.CreateAsync(topic.Name, about.GetProperty("name").GetString()!, rule with { StartAt = start }, message, cancel);
         }
+    }
+
+    /// <summary>The broker rejects a start that looks like Unix seconds. A later start in the same phase gives the same runs.</summary>
+    private DateTimeOffset StartOf(ScheduleRule rule, long savedMillis)
+    {
+        long elapsed = time.GetUtcNow().ToUnixTimeMilliseconds() - savedMillis;
+        long period = (long)(rule.Every ?? TimeSpan.FromDays(1)).TotalMilliseconds;
+        bool mustShift = elapsed > 0 && period > 0 && TimeParser.CheckMillis(savedMillis) is not null;
+        return DateTimeOffset.FromUnixTimeMilliseconds(mustShift ? savedMillis + (elapsed / period * period) : savedMillis);
     }
 
     /// <summary>A smaller cluster takes the topic with fewer replicas.</summary>

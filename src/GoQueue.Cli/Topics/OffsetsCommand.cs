@@ -38,9 +38,7 @@ internal static class OffsetsCommand
     }
 
     /// <exception cref="CommandFailure">It is not a time.</exception>
-    public static DateTimeOffset ReadTime(Session session, string text) => InstantText.TryParse(text, session.Environment.Time.GetUtcNow(), out long millis)
-        ? DateTimeOffset.FromUnixTimeMilliseconds(millis)
-        : throw CommandFailure.Usage($"'{text}' is not a valid time", $"use {InstantText.Expected}");
+    public static DateTimeOffset ReadTime(Session session, string text) => InstantText.Read(session, text);
 
     private static CommandResult Result(TopicDescription topic, PartitionOffsets[] offsets, DateTimeOffset? instant)
     {

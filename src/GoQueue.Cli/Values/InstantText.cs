@@ -1,4 +1,8 @@
 using System.Globalization;
+using GoQueue.Cli.Failures;
+using GoQueue.Cli.Hosting;
+using GoQueue.Core;
+using GoQueue.Core.Text;
 
 namespace GoQueue.Cli.Values;
 
@@ -11,47 +15,32 @@ internal static class InstantText
     // 9999-12-31T23:59:59.999Z; later instants have no RFC 3339 form.
     private const long LastMillis = 253_402_300_799_999;
 
-    // Seconds since 1970 have ten digits in the years 2001 to 2286; as milliseconds they would be some day in 1970.
-    private const int DigitsOfSeconds = 10;
+    /// <exception cref="CommandFailure">The text is not a valid time.</exception>
+    public static DateTimeOffset Read(Session session, string text) =>
+        Parse(text, session.Environment.Time.GetUtcNow(), out long millis) is { } problem
+            ? throw CommandFailure.Usage($"'{text}' is not a valid time: it {problem}", $"use {Expected}")
+            : DateTimeOffset.FromUnixTimeMilliseconds(millis);
 
-    // Only what has one meaning: 1/2/2026 is a day in January or in February.
-    private static readonly string[] Formats =
-    [
-        .. from day in new[] { "yyyy-M-d", "yyyy/M/d", "d.M.yyyy", "d MMM yyyy" }
-           from time in new[] { string.Empty, " H:mmK", " H:mm:ssK", " H:mm:ss.FFFFFFFK", "'T'H:mmK", "'T'H:mm:ssK", "'T'H:mm:ss.FFFFFFFK" }
-           select day + time,
-    ];
-
-    /// <summary>Reads an instant as milliseconds since 1970-01-01T00:00:00Z, 0 at the earliest. Without an offset the time is UTC.</summary>
-    public static bool TryParse(string text, DateTimeOffset now, out long unixMillis)
+    /// <summary>Extends <see cref="TimeParser.Parse"/> with relative times. Returns the problem, or null on success.</summary>
+    public static string? Parse(string text, DateTimeOffset now, out long unixMillis)
     {
-        unixMillis = 0;
-        if (text is "now")
+        text = text.Trim();
+        unixMillis = now.ToUnixTimeMilliseconds();
+        if (text.Equals("now", StringComparison.OrdinalIgnoreCase))
         {
-            unixMillis = now.ToUnixTimeMilliseconds();
-            return true;
+            return null;
         }
 
         if (text.StartsWith('-'))
         {
-            bool relative = DurationText.TryParse(text[1..], out TimeSpan ago);
-            unixMillis = relative ? Math.Max(0, now.ToUnixTimeMilliseconds() - (long)ago.TotalMilliseconds) : 0;
-            return relative;
+            bool isValid = DurationText.TryParse(text[1..], out TimeSpan ago);
+            unixMillis = Math.Max(0, unixMillis - (long)ago.TotalMilliseconds);
+            return isValid ? null : $"is not a minus sign followed by {DurationText.Expected}";
         }
 
-        if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out unixMillis))
-        {
-            return unixMillis <= LastMillis && text.Length != DigitsOfSeconds;
-        }
-
-        if (DateTimeOffset.TryParseExact(text.ToUpperInvariant(), Formats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset instant)
-            && instant.ToUnixTimeMilliseconds() >= 0)
-        {
-            unixMillis = instant.ToUnixTimeMilliseconds();
-            return true;
-        }
-
-        return false;
+        string? problem = TimeParser.Parse(text, out UnixMillis time);
+        unixMillis = time.Value;
+        return problem;
     }
 
     /// <summary>RFC 3339 in UTC with milliseconds; the bare number when it is outside the years RFC 3339 knows.</summary>

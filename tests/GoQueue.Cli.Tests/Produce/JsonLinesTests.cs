@@ -19,6 +19,7 @@ public sealed class JsonLinesTests
     [InlineData("line 1 is not a valid message: unknown field 'total'", "{\"total\":12}\n")]
     [InlineData("line 1 is not a valid message: value or valueBase64 is required", "{\"key\":\"ann\"}\n")]
     [InlineData("line 1 is not a valid message: duplicate field 'valueBase64'", "{\"value\":\"1\",\"valueBase64\":\"MQ==\"}\n")]
+    [InlineData("line 1 is not a valid message: timestamp 1769860800 looks like Unix seconds", """{"value":"1","timestamp":1769860800}""")]
     [InlineData("line 1 is not a valid message: timestamp '31/1/2026' is not a time such as", "{\"value\":\"1\",\"timestamp\":\"31/1/2026\"}\n")]
     [InlineData("line 1 is not a valid message: priority 'urgent' is not one of critical", "{\"value\":\"1\",\"priority\":\"urgent\"}\n")]
     [InlineData("line 1 is not a valid message: header 'a' is 1, expected a string", "{\"value\":\"1\",\"headers\":{\"a\":1}}\n")]

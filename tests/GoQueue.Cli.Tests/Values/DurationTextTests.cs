@@ -31,6 +31,7 @@ public sealed class DurationTextTests
     [InlineData("s")]
     [InlineData("-5s")]
     [InlineData("5y")]
+    [InlineData("6M")]
     [InlineData("1..5s")]
     [InlineData("5s3")]
     [InlineData("1e3s")]
