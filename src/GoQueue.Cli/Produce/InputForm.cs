@@ -10,5 +10,8 @@ internal enum InputForm
     Json,
 
     /// <summary>A message a row, below a row of names.</summary>
-    Table,
+    Csv,
+
+    /// <summary>A table whose cells are separated by tabs.</summary>
+    Tsv,
 }

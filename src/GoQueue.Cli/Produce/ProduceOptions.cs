@@ -32,8 +32,24 @@ internal sealed class ProduceOptions
         + "per --file.",
         ("lines", InputForm.Lines),
         ("json", InputForm.Json),
-        ("csv", InputForm.Table),
-        ("tsv", InputForm.Table));
+        ("csv", InputForm.Csv),
+        ("tsv", InputForm.Tsv));
+
+    public Option<char?> Separator { get; } = new("--separator")
+    {
+        Description = "With --input csv or tsv: the character between cells; \\t is a tab. Default: detected for csv, a tab for tsv.",
+        HelpName = "CHARACTER",
+        CustomParser = static result =>
+        {
+            if (result.Tokens[^1].Value.Replace("\\t", "\t", StringComparison.Ordinal) is [char one] && TableSeparator.IsValid(one))
+            {
+                return one;
+            }
+
+            result.AddError("--separator must be one character other than a space, a quote or a line break");
+            return null;
+        },
+    };
 
     public Option<string?> KeyColumn { get; } = OptionOf.Text(
         "--key-column", "With --input csv or tsv: the column that contains the key.", "NAME");
@@ -115,7 +131,7 @@ internal sealed class ProduceOptions
 
     public IEnumerable<Option> All =>
     [
-        Messages, Files, Lines, Form, NulDelimited, TextEncoding, Raw, KeyColumn, IdColumn, Key, MessageId, KeySeparator, Tombstone, Headers, Partition, Priority, Fairness, TimeToLive,
+        Messages, Files, Lines, Form, Separator, NulDelimited, TextEncoding, Raw, KeyColumn, IdColumn, Key, MessageId, KeySeparator, Tombstone, Headers, Partition, Priority, Fairness, TimeToLive,
         Delay, DeliverAt, ScheduleKey, Acks, Compression, Count, Rate,
     ];
 
@@ -136,7 +152,11 @@ internal sealed class ProduceOptions
             (_, var count) when texts.Length > 0 => MessageSource.Of(texts, count ?? 1, keys),
             (_, { } count) => MessageSource.Generated(count, keys),
             (InputForm.Json, _) => new JsonLines(files, session.Environment.Time),
-            (InputForm.Table, _) => new TableRows(files, session.Get(KeyColumn), session.Get(IdColumn)),
+            (InputForm.Csv or InputForm.Tsv, _) => new TableRows(files, session.Get(KeyColumn), session.Get(IdColumn))
+            {
+                Separator = session.Get(Separator),
+                IsTsv = session.Get(Form) == InputForm.Tsv,
+            },
             (null, _) when isWhole => MessageSource.WholeFiles(files, keys),
 
             // There is nothing to read for it: without a value, one message for the key is all there can be.
@@ -162,7 +182,13 @@ internal sealed class ProduceOptions
                 "--lines requires --file", "specify a file, or omit --lines: standard input is always read line by line");
         }
 
-        if (session.Get(Form) is InputForm.Json or InputForm.Table)
+        bool isTable = session.Get(Form) is InputForm.Csv or InputForm.Tsv;
+        if (session.IsGiven(Separator) && !isTable)
+        {
+            throw CommandFailure.Usage("--separator requires --input csv or tsv", "add --input, or split keys with --key-separator");
+        }
+
+        if (isTable || session.Get(Form) == InputForm.Json)
         {
             foreach (Option option in new Option[] { Lines, NulDelimited, Raw, Key, KeySeparator, Tombstone })
             {
@@ -170,13 +196,13 @@ internal sealed class ProduceOptions
             }
         }
 
-        if (session.IsGiven(KeyColumn) && session.Get(Form) != InputForm.Table)
+        if (session.IsGiven(KeyColumn) && !isTable)
         {
             throw CommandFailure.Usage(
                 "--key-column requires --input csv or tsv", "add --input, or split keys from lines with --key-separator");
         }
 
-        if (session.IsGiven(IdColumn) && session.Get(Form) != InputForm.Table)
+        if (session.IsGiven(IdColumn) && !isTable)
         {
             throw CommandFailure.Usage("--id-column requires --input csv or tsv", "add --input, or number the messages with --message-id");
         }

@@ -16,20 +16,11 @@ namespace GoQueue.Cli.Produce;
 /// </summary>
 internal sealed class TableRows(InputFiles files, string? keyColumn, string? idColumn) : MessageSource
 {
-    private const string SeparatorLine = "sep=";
+    /// <summary>The separator that the user specified, or null to detect it.</summary>
+    public char? Separator { get; init; }
 
-    private static readonly CsvConfiguration Form = new(CultureInfo.InvariantCulture)
-    {
-        DetectDelimiter = true,
-        DetectDelimiterValues = [",", ";", "\t", "|"],
-        GetDelimiter = text => text.Text.StartsWith(SeparatorLine, StringComparison.OrdinalIgnoreCase) && text.Text.Length > SeparatorLine.Length
-            ? text.Text.Substring(SeparatorLine.Length, 1)
-            : ConfigurationFunctions.GetDelimiter(text),
-        TrimOptions = TrimOptions.Trim,
-
-        // A quote inside a cell is what it is (5" pipe); one that never closes is found by the row it makes.
-        BadDataFound = null,
-    };
+    /// <summary>Whether the cells must be separated by tabs. <see cref="Separator"/> takes precedence.</summary>
+    public bool IsTsv { get; init; }
 
     public override bool IsRepeatable => files.AreRepeatable;
 
@@ -38,27 +29,74 @@ internal sealed class TableRows(InputFiles files, string? keyColumn, string? idC
         foreach (string path in files.Paths)
         {
             await using Stream file = files.Open(path);
-            using StreamReader text = new(new TextStream(file, InputFiles.NameOf(path), files.Encoding), EncodingText.Utf8);
-            using CsvParser rows = new(text, Form);
+            using StreamReader decoded = new(new TextStream(file, InputFiles.NameOf(path), files.Encoding), EncodingText.Utf8);
+            using LookaheadReader text = new(decoded);
+            char separator = Separator
+                ?? (IsTsv ? '\t' : await TableSeparator.DetectAsync(text, InputFiles.NameOf(path), cancel).WaitAsync(cancel));
+            string place = InputFiles.Place(path, 1);
+            using CsvParser rows = new(text, Format(separator, () => place));
             string[]? names = null;
-            while (await rows.ReadAsync().WaitAsync(cancel))
+            for (; await rows.ReadAsync().WaitAsync(cancel); place = InputFiles.Place(path, rows.RawRow + 1))
             {
                 string[] cells = rows.Record!;
-                if (cells.All(cell => cell.Length == 0) || (names is null && cells[0].StartsWith(SeparatorLine, StringComparison.OrdinalIgnoreCase)))
+                if (cells.All(string.IsNullOrWhiteSpace)
+                    || (names is null && cells[0].StartsWith(TableSeparator.Declaration, StringComparison.OrdinalIgnoreCase)))
                 {
                     continue;
                 }
 
-                string place = InputFiles.Place(path, rows.RawRow);
+                if (Separator is null && cells.Length == 1 && (!IsTsv || names is null))
+                {
+                    CheckUnsplitRow(rows.RawRecord.Trim(), separator, names?.Length ?? 1, place);
+                }
+
                 if (names is null)
                 {
                     names = cells;
                     CheckNames(names, place);
-                    continue;
                 }
-
-                yield return Message(names, cells, place);
+                else if (names.Length > 1 && cells.SequenceEqual(names, StringComparer.Ordinal))
+                {
+                    throw CommandFailure.Refused($"{place} repeats the header row", "remove it, or pass each table with its own --file");
+                }
+                else
+                {
+                    yield return Message(names, cells, place);
+                }
             }
+        }
+    }
+
+    private static CsvConfiguration Format(char separator, Func<string> place) => new(CultureInfo.InvariantCulture)
+    {
+        Delimiter = separator.ToString(),
+        TrimOptions = TrimOptions.Trim,
+        WhiteSpaceChars = separator == '\t' ? [' '] : [' ', '\t'],
+        IgnoreBlankLines = false, // keeps line numbers exact
+
+        // A quote inside an unquoted cell is an ordinary character, as in: 5" pipe.
+        BadDataFound = bad =>
+        {
+            if (bad.Field.TrimStart().StartsWith('"'))
+            {
+                throw CommandFailure.Refused(
+                    $"{place()} has a cell that starts with a quote but does not end with one",
+                    "quote the whole cell and double the quotes inside it, and check that cells are separated by "
+                    + TableSeparator.NameOf(separator));
+            }
+        },
+    };
+
+    /// <summary>Rejects a row with one cell if another separator would split it into a full row.</summary>
+    private static void CheckUnsplitRow(string row, char separator, int columns, string place)
+    {
+        char other = TableSeparator.Candidates.FirstOrDefault(
+            candidate => candidate != separator && row.AsSpan().Count(candidate) >= Math.Max(1, columns - 1));
+        if (other != default && !row.StartsWith('"'))
+        {
+            throw CommandFailure.Refused(
+                $"{place} appears to be separated by {TableSeparator.NameOf(other)}, not by {TableSeparator.NameOf(separator)}",
+                "remove any title rows above the header row, or specify the separator with --separator");
         }
     }
 

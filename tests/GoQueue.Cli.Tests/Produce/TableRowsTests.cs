@@ -37,6 +37,39 @@ public sealed class TableRowsTests
         Assert.StartsWith(expected, failure.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("sku\tname\nA-1\tDesk lamp\n   \nA-2\tChair\n", """{"sku":"A-1","name":"Desk lamp"}""")]
+    [InlineData("sku;name\r\nA-1\r\nA-2;Chair, red\r\n", """{"sku":"A-1","name":""}""")]
+    [InlineData("sku\ttags, a, b\nA-1\tred, big, new\n", """{"sku":"A-1","tags, a, b":"red, big, new"}""")]
+    [InlineData("sku;price, net\nA-1;12,5\n", """{"sku":"A-1","price, net":"12,5"}""")]
+    [InlineData("sku,in|out\nA-1,7\n", """{"sku":"A-1","in|out":"7"}""")]
+    [InlineData("sku,\tsize\nA-1,\t5\" pipe\n", """{"sku":"A-1","size":"5\" pipe"}""")]
+    [InlineData("sku , size\n \"A-1\" , \"5, 6\" \n", """{"sku":"A-1","size":"5, 6"}""")]
+    [InlineData("\n;;\n\"a,\"\"\nb\";sku\n1,5;A-1\n", """{"a,\"\nb":"1,5","sku":"A-1"}""")]
+    public async Task Detects_the_separator_from_the_header_row(string text, string first) =>
+        Assert.Equal($"A-1: {first}", (await ReadAsync(text, "sku"))[0]);
+
+    [Theory]
+    [InlineData("the separator of standard input is ambiguous", "a,b;c\n1,2;3\n")]
+    [InlineData("line 3 appears to be separated by ';'", "Prices\n\nsku;price\nA-1;12\n")]
+    [InlineData("line 2 appears to be separated by tabs", "Prices, 2026\nsku\tprice\nA-1\t12\n")]
+    [InlineData("line 3 has a cell that starts with a quote", "sku,name\n\nA-1,\"Desk\nA-2,Chair\n")]
+    [InlineData("line 4 repeats the header row", Clean + Clean)]
+    public async Task Rejects_a_table_that_would_be_garbled(string expected, string text)
+    {
+        CommandFailure failure = await Assert.ThrowsAsync<CommandFailure>(() => ReadAsync(text, null));
+        Assert.StartsWith(expected, failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Tsv_and_an_explicit_separator_disable_detection()
+    {
+        Assert.Equal(["""-: {"tags":"red, big"}"""], await ReadAsync("tags\nred, big\n", null, isTsv: true));
+        Assert.Equal(["""-: {"a,b":"1,2","c":"3"}"""], await ReadAsync("a,b;c\n1,2;3\n", null, separator: ';'));
+        CommandFailure failure = await Assert.ThrowsAsync<CommandFailure>(() => ReadAsync(Clean, null, isTsv: true));
+        Assert.Equal("line 1 appears to be separated by ',', not by tabs", failure.Message);
+    }
+
     [Fact]
     public async Task Cells_stay_text()
     {
@@ -45,10 +78,12 @@ public sealed class TableRowsTests
             await ReadAsync("name;note;size\n007;\"5\"\" pipe, \"\"new\"\"\r\nsecond line\";12,5\n", null));
     }
 
-    private static async Task<List<string>> ReadAsync(string text, string? keyColumn)
+    private static async Task<List<string>> ReadAsync(string text, string? keyColumn, bool isTsv = false, char? separator = null)
     {
         List<string> messages = [];
-        await foreach (OutgoingMessage message in new TableRows(new InputFiles([], new MemoryStream(Encoding.UTF8.GetBytes(text))), keyColumn, idColumn: null).ReadAsync(CancellationToken.None))
+        InputFiles files = new([], new MemoryStream(Encoding.UTF8.GetBytes(text)));
+        TableRows rows = new(files, keyColumn, idColumn: null) { IsTsv = isTsv, Separator = separator };
+        await foreach (OutgoingMessage message in rows.ReadAsync(CancellationToken.None))
         {
             messages.Add($"{(message.Key is { } key ? Encoding.UTF8.GetString(key.Span) : "-")}: {Encoding.UTF8.GetString(message.Value!.Value.Span)}");
         }
