@@ -85,7 +85,7 @@ public sealed partial class GrpcReadTests
         await AppendUncheckedAsync(host, Control());
         await AppendAsync(host, WithTtl("gone", 1000, "10"));
         await AppendAsync(host, WithTtl("kept: lives for ever", 1000, "9223372036854775807"));
-        await AppendAsync(host, WithTtl("kept: not a number", 1000, "soon"));
+        await AppendUncheckedAsync(host, WithTtl("kept: not a number", 1000, "soon")); // stored by an earlier release
         await AppendAsync(host, WithTtl("kept: young", DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), "600000"));
         string[] expected = ["a", "kept: lives for ever", "kept: not a number", "kept: young"];
         Assert.Equal(expected, await SubscribeAsync(host, new SubscribeRequest { Topic = "t", MaxMessages = 4 }));
