@@ -9,7 +9,8 @@ namespace GoQueue.Core.Text;
 /// </summary>
 public static class TimeParser
 {
-    private const string Unreadable = "is not a time such as 1769860800000 (Unix milliseconds) or an instant such as 2026-01-31T12:00:00Z";
+    private const string Unreadable =
+        "is not a time such as 1769860800000 (milliseconds since 1970) or an instant such as 2026-01-31T12:00:00Z";
     private const string TooLate = "is after the year 9999; a number must be Unix milliseconds (13 digits)";
     private const string NoZone =
         "has no time zone, and a time without a zone is ambiguous; append Z for UTC, or an offset such as +01:00";

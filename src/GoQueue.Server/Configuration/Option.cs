@@ -20,6 +20,9 @@ internal abstract class Option(string key, string fallback, string allowed, stri
     /// <summary>What it does, what its extremes do, and where the default comes from.</summary>
     public string Summary { get; } = summary;
 
+    /// <summary>Converts an accepted value to a spelling that every release reads, before it is stored in the metadata.</summary>
+    public Func<string, string> Normalize { get; init; } = static text => text;
+
     /// <summary>Top-level options have a flag of their own; the others are set with <c>--set key=value</c>.</summary>
     public bool HasFlag => !Key.Contains('.');
 

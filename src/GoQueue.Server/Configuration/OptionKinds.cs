@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Net;
+using GoQueue.Core.Text;
 
 namespace GoQueue.Server.Configuration;
 
@@ -94,8 +95,11 @@ internal static class OptionKinds
     {
         TimeSpan lower = ParseDuration(least);
         TimeSpan upper = ParseDuration(most);
-        return new(key, fallback, $"{least} to {most}; a number with ms, s, m, h or d", summary, (string text, out TimeSpan value) =>
-            TryDuration(text, out value) && value >= lower && value <= upper);
+        return new(key, fallback, $"{least} to {most}; a number with ms, s, m, h, d or w", summary, (string text, out TimeSpan value) =>
+            TryDuration(text, out value) && value >= lower && value <= upper)
+        {
+            Normalize = static text => DurationText(ParseDuration(text)) is not "0" and var normal ? normal : "0s",
+        };
     }
 
     private static string Name<T>(T value)
@@ -118,22 +122,7 @@ internal static class OptionKinds
         return TryWhole(text, out value);
     }
 
-    /// <summary>A whole number with ms, s, m, h or d.</summary>
-    public static bool TryDuration(string text, out TimeSpan value)
-    {
-        foreach ((string suffix, TimeSpan unit) in TimeUnits)
-        {
-            if (text.EndsWith(suffix, StringComparison.Ordinal) && TryWhole(text[..^suffix.Length], out long count))
-            {
-                bool scaled = TryScale(ref count, unit.Ticks);
-                value = TimeSpan.FromTicks(count);
-                return scaled;
-            }
-        }
-
-        value = default;
-        return false;
-    }
+    public static bool TryDuration(string text, out TimeSpan value) => DurationParser.TryParseWholeMillis(text, out value);
 
     /// <summary>As <see cref="TryDuration"/> reads it: in the largest unit that leaves no rest.</summary>
     public static string DurationText(TimeSpan value)

@@ -58,7 +58,10 @@ public sealed class DelayedTests(NodeFixture fixture) : IClassFixture<NodeFixtur
     }
 
     [Theory]
-    [InlineData("""  "delay":"10 minutes" """, "such as \"10m\"")]
+    [InlineData("""  "delay":"10 months" """, "such as \"10m\"")]
+    [InlineData("""  "delay":"6M" """, "M is ambiguous")]
+    [InlineData("""  "deliverAt":4102444800 """, "Unix seconds")]
+    [InlineData("""  "deliverAt":"20400131" """, "without dashes")]
     [InlineData("""  "delay":10 """, "such as \"10m\"")]
     [InlineData("""  "delayMs":-1 """, "0 or more")]
     [InlineData("""  "delayMs":"5" """, "milliseconds")]

@@ -33,7 +33,7 @@ internal sealed class SettingsAdmin(BrokerPorts broker, ActPlans plans, NodeSett
     public async ValueTask<Result<V1.AlterSettingsResponse>> AlterAsync(V1.AlterSettingsRequest request, CancellationToken cancellationToken)
     {
         NodeId? node = request.HasNode ? new NodeId(request.Node) : null;
-        List<SettingChange> changes = [.. request.Set.Select(static each => new SettingChange(each.Key, each.Value)), .. request.Unset.Select(static key => new SettingChange(key, null))];
+        List<SettingChange> changes = [.. request.Set.Select(static each => ChangeOf(each.Key, each.Value)), .. request.Unset.Select(static key => new SettingChange(key, null))];
         Result<V1.Plan?> ran = broker.IfOpen is not null && Refuse(node, changes) is { } wrong ? wrong : await plans.RunAsync(request, acts => DecideAsync(acts.Cluster, node, changes, cancellationToken), cancellationToken);
         if (!ran.TryGet(out V1.Plan? plan, out Error error))
         {
@@ -49,6 +49,9 @@ internal sealed class SettingsAdmin(BrokerPorts broker, ActPlans plans, NodeSett
 
         return response;
     }
+
+    private static SettingChange ChangeOf(string key, string value) =>
+        new(key, OptionCatalog.Find(key) is { } option && option.Accepts(value) ? option.Normalize(value) : value);
 
     private static async ValueTask<Error?> DecideAsync(IClusterRequests cluster, NodeId? node, List<SettingChange> changes, CancellationToken cancellationToken)
     {

@@ -41,7 +41,7 @@ internal record PublishBody
         + "contains the offset of the original.")]
     public string? MessageId { get; init; }
 
-    [Description("Delivery delay: a number with ms, s, m, h or d. Specify at most one of delay, delayMs and deliverAt.")]
+    [Description("Delivery delay: a number with ms, s, m, h, d or w. Specify at most one of delay, delayMs and deliverAt.")]
     public string? Delay { get; init; }
 
     [Description("Delivery delay in milliseconds.")]

@@ -14,7 +14,7 @@ internal sealed record CreateScheduleBody
     [Description("1 to 249 of A-Z a-z 0-9 . _ -, unique within the topic.")]
     public required string Name { get; init; }
 
-    [Description("Time from one message to the next, 1s to 3660d: a number with ms, s, m, h or d.")]
+    [Description("Time from one message to the next, 1s to 3660d: a number with ms, s, m, h, d or w.")]
     public string? Every { get; init; }
 
     [Description("Minute, hour, day of month, month, day of week; with six fields seconds come first.")]

@@ -52,7 +52,7 @@ internal static class ScheduleDocs
     {
         Parameters =
         [
-            new("every", "string", "Interval: a number with ms, s, m, h or d.", "10m"),
+            new("every", "string", "Interval: a number with ms, s, m, h, d or w.", "10m"),
             new("cron", "string", "Alternative to an interval: a cron expression with five or six fields.", "0 9 * * MON-FRI"),
             new("timeZone", "string", "IANA name of the time zone for the cron expression. Default UTC.", "Europe/Berlin"),
             new("startAt", "string", "Earliest time of a run.", "2026-01-31T12:00:00Z"),

@@ -3,6 +3,7 @@ using System.Text.Json;
 using GoQueue.Broker.Delayed;
 using GoQueue.Core;
 using GoQueue.Core.Records;
+using GoQueue.Core.Text;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Topics;
 using GoQueue.Server.Api.Publishing.Rest;
@@ -113,7 +114,7 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
         TimeSpan interval = default;
         if (every is not null && !OptionKinds.TryDuration(every, out interval))
         {
-            return new Error(ErrorCode.InvalidArgument, $"every is '{StrictJson.Shorten(every)}', expected a number with ms, s, m, h or d, such as 10m");
+            return new Error(ErrorCode.InvalidArgument, $"every is '{StrictJson.Shorten(every)}', expected {DurationParser.Expected}");
         }
 
         UnixMillis start = UnixMillis.None;

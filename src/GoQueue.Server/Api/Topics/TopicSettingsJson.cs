@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Text.Json;
 using GoQueue.Core;
+using GoQueue.Core.Text;
 using GoQueue.Metadata.Topics;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Protocols.Rest.Json;
@@ -98,10 +99,9 @@ internal static class TopicSettingsJson
             return body.DeduplicationWindowMs;
         }
 
-        TimeSpan window = TimeSpan.Zero;
-        if (text.Trim() != "0" && !OptionKinds.TryDuration(text.Trim().ToLowerInvariant(), out window))
+        if (!OptionKinds.TryDuration(text, out TimeSpan window))
         {
-            wrong.Add($"deduplicationWindow '{text}': use a number with ms, s, m, h or d, such as 24h, or 0 for none");
+            wrong.Add($"deduplicationWindow '{text}': use {DurationParser.Expected}, or 0 for none");
         }
         else if (body.DeduplicationWindowMs is { } given && given != (long)window.TotalMilliseconds)
         {

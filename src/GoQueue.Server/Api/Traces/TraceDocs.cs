@@ -49,7 +49,7 @@ internal static class TraceDocs
             new("from", "string", "Only messages with an event at or after this time: milliseconds since 1970 or RFC 3339.", "2026-01-01T00:00:00Z"),
             new("to", "string", "Only messages with an event before this time.", "2026-01-02T00:00:00Z"),
             new("status", "string", "waiting, scheduled, in-work, retrying, acked, cancelled, dead-lettered or discarded.", "dead-lettered"),
-            new("minDuration", "string", "Time from the first trace event to the last: a number with ms, s, m, h or d.", "500ms"),
+            new("minDuration", "string", "Time from the first trace event to the last: a number with ms, s, m, h, d or w.", "500ms"),
             Limit,
         ],
     };

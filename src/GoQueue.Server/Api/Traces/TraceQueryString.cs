@@ -1,6 +1,7 @@
 using System.Globalization;
 using GoQueue.Broker.Tracing;
 using GoQueue.Contracts.Json;
+using GoQueue.Core.Text;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Protocols.Rest;
 using V1 = GoQueue.Contracts.V1;
@@ -55,7 +56,7 @@ internal static class TraceQueryString
             }
             else
             {
-                query.Refuse("minDuration", "a number with ms, s, m, h or d, such as 500ms");
+                query.Refuse("minDuration", $"a duration such as 500ms: {DurationParser.Expected}");
             }
         }
     }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using GoQueue.Core;
+using GoQueue.Core.Text;
 using GoQueue.Server.Configuration;
 
 namespace GoQueue.Server.Protocols.Rest;
@@ -87,23 +88,13 @@ internal sealed class QueryReader
             return null;
         }
 
-        if (TryReadTime(text, out UnixMillis time))
+        if (TimeParser.Parse(text, out UnixMillis time) is not { } problem)
         {
             return time;
         }
 
-        Refuse(name, "milliseconds since 1970-01-01T00:00:00Z, or an instant such as 2026-01-31T12:00:00Z");
+        Fail($"parameter {name} {problem}");
         return null;
-    }
-
-    /// <summary>Milliseconds since 1970, or an RFC 3339 instant.</summary>
-    public static bool TryReadTime(string text, out UnixMillis time)
-    {
-        bool isInstant = DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset instant)
-            && instant >= DateTimeOffset.UnixEpoch && text.Contains('T');
-        bool isNumber = long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long millis);
-        time = new UnixMillis(isNumber ? millis : instant.ToUnixTimeMilliseconds());
-        return isNumber || isInstant;
     }
 
     public void Refuse(string name, string allowed) => Fail(

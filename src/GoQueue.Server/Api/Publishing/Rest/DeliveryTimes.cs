@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using GoQueue.Core;
+using GoQueue.Core.Text;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Protocols.Rest;
 using GoQueue.Server.Protocols.Rest.Json;
@@ -13,27 +14,8 @@ internal static class DeliveryTimes
     /// <summary>The end of the year 9999.</summary>
     public static readonly UnixMillis Latest = new(DateTimeOffset.MaxValue.ToUnixTimeMilliseconds());
 
-    private const string Instants = "milliseconds since 1970-01-01T00:00:00Z, or an instant such as 2026-01-31T12:00:00Z";
-
-    private const string LeapSecond = ":60";
-
     /// <summary>What is wrong with a time that a message is to be delivered at, or null. Without a zone it could be hours away from what was meant. A leap second is the second behind it.</summary>
-    public static string? WhyNotInstant(string text, out UnixMillis time)
-    {
-        int leap = text.LastIndexOf(LeapSecond, StringComparison.Ordinal);
-        bool isLeap = leap > 0 && text.AsSpan(0, leap).EndsWith(":59");
-        bool isNumber = text.All(char.IsAsciiDigit);
-        if (!QueryReader.TryReadTime(isLeap ? string.Concat(text.AsSpan(0, leap), ":59", text.AsSpan(leap + LeapSecond.Length)) : text, out time))
-        {
-            return $"is not {Instants}";
-        }
-
-        time = isLeap ? new UnixMillis((time.Value / 1000 + 1) * 1000) : time;
-        int clock = text.IndexOf('T', StringComparison.OrdinalIgnoreCase);
-        return time > Latest ? "is after the year 9999"
-            : isNumber || text.AsSpan(clock + 1).IndexOfAny("Zz+-") >= 0 ? null
-            : $"is a local time without a zone: end it with Z for UTC, or with an offset such as +01:00";
-    }
+    public static string? WhyNotInstant(string text, out UnixMillis time) => TimeParser.Parse(text, out time);
 
     /// <summary>The reader stands on the name of one of the three.</summary>
     public static void Read(ref Utf8JsonReader reader, ref ParsedMessage message)
@@ -66,7 +48,7 @@ internal static class DeliveryTimes
         StrictJson.CheckEscapes(ref reader);
         return reader.TokenType == JsonTokenType.String && OptionKinds.TryDuration(reader.GetString()!, out TimeSpan delay) && IsDelay((long)delay.TotalMilliseconds)
             ? (long)delay.TotalMilliseconds
-            : throw RequestRefusedException.Malformed("delay is not a number with ms, s, m, h or d, such as \"10m\"");
+            : throw RequestRefusedException.Malformed($"delay is not {DurationParser.Expected}");
     }
 
     private static UnixMillis Instant(ref Utf8JsonReader reader)
