@@ -144,7 +144,7 @@ internal sealed class ConsumeOptions
             OnTruncation = lost => SayLost(session, lost),
             Start = follow && !session.Get(FromBeginning) ? StartPosition.Latest : StartPosition.Earliest,
         };
-        return (session.Get(Offset), session.Get(FromTime)) switch
+        return (session.Get(Offset)?.ToLowerInvariant(), session.Get(FromTime)) switch
         {
             ("end" or "latest", _) => options with { Start = StartPosition.Latest },
             ("beginning" or "earliest", _) => options with { Start = StartPosition.Earliest },

@@ -103,7 +103,12 @@ internal static class GroupFileCommands
                 positions[new PartitionName(one.GetProperty("topic").GetString()!, one.GetProperty("partition").GetInt32())] = one.GetProperty("offset").GetInt64();
             }
 
-            bool isShared = document.RootElement.TryGetProperty("type", out JsonElement type) && type.GetString() == "shared";
+            bool isShared = document.RootElement.TryGetProperty("type", out JsonElement type) && type.GetString()?.ToLowerInvariant() switch
+            {
+                "shared" => true,
+                "exclusive" or null => false,
+                _ => throw new FormatException($"type '{type}' is neither shared nor exclusive"),
+            };
             return (isShared ? ConsumerGroupType.Shared : ConsumerGroupType.Exclusive, positions);
         }
         catch (Exception wrong) when (wrong is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)

@@ -157,7 +157,7 @@ internal sealed class GlobalOptions
             $"create it with `goqueue context set {name} --server HOST:PORT`, or choose another");
     }
 
-    private static OutputFormat ParseFormat(string text, string context) => text switch
+    private static OutputFormat ParseFormat(string text, string context) => text.ToLowerInvariant() switch
     {
         "table" => OutputFormat.Table,
         "json" => OutputFormat.Json,

@@ -15,7 +15,7 @@ internal static class ClusterTexts
     /// <summary>What stands for "not given"; an empty text does too.</summary>
     public const string None = "none";
 
-    public static bool IsNone(string text) => text.Trim() is None or "";
+    public static bool IsNone(string text) => text.Trim().ToLowerInvariant() is None or "";
 
     /// <summary>Every node once, 1 to 105 of them (five voters and a hundred learners).</summary>
     public static bool TryPeers(string text, [NotNullWhen(true)] out IReadOnlyList<PeerAddress>? peers)

@@ -24,6 +24,14 @@ internal static class OptionKinds
             return accepts(text);
         });
 
+    /// <summary>One of a few lower-case words. The value is in lower case, however it was typed.</summary>
+    public static Option<string> Keyword(string key, string fallback, string[] words, string summary) =>
+        new(key, fallback, string.Join(" or ", words), summary, (string text, [MaybeNullWhen(false)] out string value) =>
+        {
+            value = text.Trim().ToLowerInvariant();
+            return words.Contains(value, StringComparer.Ordinal);
+        });
+
     public static Option<int> Number(string key, int fallback, int least, int most, string unit, string summary) =>
         new(key, fallback.ToString(CultureInfo.InvariantCulture), $"{least} to {most} {unit}".TrimEnd(), summary, (string text, out int value) =>
             int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out value) && value >= least && value <= most);
@@ -49,7 +57,7 @@ internal static class OptionKinds
         {
             foreach (T candidate in Enum.GetValues<T>())
             {
-                if (Name(candidate) == text)
+                if (text.Trim().Equals(Name(candidate), StringComparison.OrdinalIgnoreCase))
                 {
                     value = candidate;
                     return true;
@@ -58,12 +66,15 @@ internal static class OptionKinds
 
             value = default;
             return false;
-        });
+        })
+        {
+            Normalize = static text => text.Trim().ToLowerInvariant(),
+        };
 
     public static Option<IPAddress> Address(string key, string fallback, string summary) =>
         new(key, fallback, "an IPv4 or IPv6 address, or localhost", summary, (string text, [MaybeNullWhen(false)] out IPAddress value) =>
         {
-            if (text == "localhost")
+            if (text.Equals("localhost", StringComparison.OrdinalIgnoreCase))
             {
                 value = IPAddress.Loopback;
                 return true;
@@ -79,7 +90,10 @@ internal static class OptionKinds
         long lower = ParseBytes(least);
         long upper = ParseBytes(most);
         return new(key, fallback, $"{least} to {most}; bytes, or a number with KiB, MiB or GiB", summary, (string text, out long value) =>
-            TryBytes(text, out value) && value >= lower && value <= upper);
+            TryBytes(text, out value) && value >= lower && value <= upper)
+        {
+            Normalize = NormalizeBytes,
+        };
     }
 
     /// <summary>The same, or 0 for no bound.</summary>
@@ -88,7 +102,10 @@ internal static class OptionKinds
         long lower = ParseBytes(least);
         long upper = ParseBytes(most);
         return new(key, "0", $"0 for none, or {least} to {most}; bytes, or a number with KiB, MiB or GiB", summary, (string text, out long value) =>
-            TryBytes(text, out value) && (value == 0 || (value >= lower && value <= upper)));
+            TryBytes(text, out value) && (value == 0 || (value >= lower && value <= upper)))
+        {
+            Normalize = NormalizeBytes,
+        };
     }
 
     public static Option<TimeSpan> Duration(string key, string fallback, string least, string most, string summary)
@@ -105,6 +122,8 @@ internal static class OptionKinds
     private static string Name<T>(T value)
         where T : struct, Enum => value.ToString().ToLowerInvariant();
 
+    private static string NormalizeBytes(string text) => text.ToUpperInvariant().Replace('I', 'i');
+
     private static long ParseBytes(string text) => TryBytes(text, out long value) ? value : throw new FormatException(text);
 
     private static TimeSpan ParseDuration(string text) => TryDuration(text, out TimeSpan value) ? value : throw new FormatException(text);
@@ -113,7 +132,7 @@ internal static class OptionKinds
     {
         foreach ((string suffix, long factor) in ByteUnits)
         {
-            if (text.EndsWith(suffix, StringComparison.Ordinal))
+            if (text.EndsWith(suffix, StringComparison.OrdinalIgnoreCase))
             {
                 return TryWhole(text[..^suffix.Length], out value) && TryScale(ref value, factor);
             }

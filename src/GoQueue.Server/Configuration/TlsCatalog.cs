@@ -17,7 +17,7 @@ internal static class TlsCatalog
     public static readonly Option<string> ClientAuthority = File("tls.client-ca",
         "CA certificates for verifying client certificates (mTLS). If unset, the node does not request client certificates.");
 
-    public static readonly Option<string> ClientCertificates = OptionKinds.Text("tls.client-certificates", Optional, $"{Optional} or {Required}", static text => text is Optional or Required,
+    public static readonly Option<string> ClientCertificates = OptionKinds.Keyword("tls.client-certificates", Optional, [Optional, Required],
         "With tls.client-ca: whether a client certificate is required. An expired certificate, or one from another CA, is always "
             + "rejected.");
 

@@ -38,7 +38,7 @@ internal sealed class TlsLoading(EffectiveConfiguration values, List<string> pro
 
     private ListenerTls? Own(TlsCatalog.CertificateSection section, ListenerTls? shared)
     {
-        if (values.Get(section.Certificate).Trim() != TlsCatalog.Shared)
+        if (!values.Get(section.Certificate).Trim().Equals(TlsCatalog.Shared, StringComparison.OrdinalIgnoreCase))
         {
             return Listener(section);
         }

@@ -43,7 +43,7 @@ internal sealed record BrowseQuery
     public static Result<BrowseQuery> Read(IQueryCollection parameters)
     {
         QueryReader query = new(parameters, Known);
-        string order = query.Text("order") ?? "newest";
+        string order = query.Keyword("order") ?? "newest";
         if (order is not ("newest" or "oldest"))
         {
             query.Refuse("order", "newest or oldest");
@@ -55,7 +55,7 @@ internal sealed record BrowseQuery
             query.Refuse("offset", "an integer of 0 or more, with a partition and without fromTime");
         }
 
-        string? isolation = query.Text("isolation");
+        string? isolation = query.Keyword("isolation");
         if (isolation is not (null or "committed" or "uncommitted"))
         {
             query.Refuse("isolation", "committed or uncommitted");

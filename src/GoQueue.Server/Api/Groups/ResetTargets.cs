@@ -8,7 +8,7 @@ namespace GoQueue.Server.Api.Groups;
 /// <summary>Reads where a group is to go on: <c>to</c> or <c>time</c>.</summary>
 internal static class ResetTargets
 {
-    public static Result<ResetTarget> Read(ResetOffsetsBody body) => (body.To, body.Time) switch
+    public static Result<ResetTarget> Read(ResetOffsetsBody body) => (body.To?.Trim().ToLowerInvariant(), body.Time) switch
     {
         ("earliest", null) => new ResetTarget.Earliest(),
         ("latest", null) => new ResetTarget.Latest(),

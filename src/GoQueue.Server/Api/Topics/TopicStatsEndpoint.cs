@@ -14,7 +14,7 @@ internal sealed class TopicStatsEndpoint(TopicSurvey survey)
         QueryReader query = new(context.Request.Query, Known);
         NamePage page = NamePage.Read(query, TopicSurvey.UsualPage);
         string? only = query.Text("topic");
-        TopicOrder? order = query.Text("sort") switch
+        TopicOrder? order = query.Keyword("sort") switch
         {
             null or "name" => TopicOrder.Name,
             "size" => TopicOrder.Size,

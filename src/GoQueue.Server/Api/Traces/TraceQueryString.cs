@@ -39,7 +39,7 @@ internal static class TraceQueryString
             }
         }
 
-        if (query.Text("status") is { } status)
+        if (query.Keyword("status") is { } status)
         {
             request.Status = (V1.MessageStatus)(Array.IndexOf(Statuses, status) + 1);
             if (request.Status == V1.MessageStatus.Unspecified)

@@ -42,7 +42,7 @@ internal static class PlannedCall
             return null;
         }
 
-        string? ignored = Parameters.FirstOrDefault(name => context.Request.Query[name].ToString() is not ("" or "false") && !support.Parameters.Contains(name));
+        string? ignored = Parameters.FirstOrDefault(name => context.Request.Query[name].ToString().ToLowerInvariant() is not ("" or "false") && !support.Parameters.Contains(name));
         return ignored is null ? null : new Error(ErrorCode.InvalidArgument,
             $"this call does not accept {ignored} as a query parameter; nothing was changed");
     }

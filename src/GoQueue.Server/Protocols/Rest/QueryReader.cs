@@ -35,6 +35,9 @@ internal sealed class QueryReader
     /// <summary>Null when it is not there.</summary>
     public string? Text(string name) => query.TryGetValue(name, out Microsoft.Extensions.Primitives.StringValues values) ? values.ToString() : null;
 
+    /// <summary>Returns a case-insensitive value in lower case, or null if the parameter is absent.</summary>
+    public string? Keyword(string name) => Text(name)?.Trim().ToLowerInvariant();
+
     public int Number(string name, int fallback, int least, int most)
     {
         if (Text(name) is not { } text)
@@ -71,7 +74,7 @@ internal sealed class QueryReader
     /// <summary>False when it is not there.</summary>
     public bool Flag(string name)
     {
-        string? text = Text(name);
+        string? text = Keyword(name);
         if (text is not (null or "true" or "false"))
         {
             Refuse(name, "true or false");

@@ -35,7 +35,7 @@ internal readonly record struct PublishQuery(Acks Acks, ProducerIdentity? Produc
         }
 
         QueryReader query = new(request.Query, Known);
-        if (!AcksNames.TryParse(query.Text("acks"), out Acks acks))
+        if (!AcksNames.TryParse(query.Keyword("acks"), out Acks acks))
         {
             query.Refuse("acks", "none, leader or all");
         }

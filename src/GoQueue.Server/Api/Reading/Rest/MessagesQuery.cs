@@ -47,7 +47,7 @@ internal sealed record MessagesQuery
             return new Error(ErrorCode.InvalidArgument, "offset and fromTime are mutually exclusive");
         }
 
-        string? offset = query.Text("offset");
+        string? offset = query.Keyword("offset");
         Offset? from = null;
         if (offset is not (null or "earliest" or "latest"))
         {
@@ -72,7 +72,7 @@ internal sealed record MessagesQuery
             query.Refuse("topicId", "the topicId from an earlier response, together with the offset that it belongs to");
         }
 
-        string? isolation = query.Text("isolation")?.ToLowerInvariant();
+        string? isolation = query.Keyword("isolation");
         if (isolation is not (null or "committed" or "uncommitted"))
         {
             query.Refuse("isolation", "committed or uncommitted");

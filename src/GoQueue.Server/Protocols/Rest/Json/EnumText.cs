@@ -19,7 +19,7 @@ internal static class EnumText
 
         foreach (T value in Enum.GetValues<T>())
         {
-            if (Of(value) == text)
+            if (text.Trim().Equals(Of(value), StringComparison.OrdinalIgnoreCase))
             {
                 return value;
             }
