@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using GoQueue.Cli.Failures;
 using GoQueue.Cli.Output;
 using GoQueue.Client;
+using GoQueue.Core.Text;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
 
@@ -51,14 +52,14 @@ internal sealed class ContextFile(string path)
                 throw Wrong($"it is larger than {MaxBytes} bytes");
             }
 
-            using StreamReader text = new(Path);
+            string text = File.ReadAllText(Path);
             YamlStream yaml = [];
-            yaml.Load(text);
+            if (Load(text, yaml) is { } syntax)
+            {
+                throw Wrong($"line {SyntaxErrorLine.Find(text, static part => Load(part, []))}: {syntax}");
+            }
+
             return yaml.Documents.Count == 0 ? ContextBook.Empty : ReadRoot(yaml.Documents[0].RootNode);
-        }
-        catch (YamlException e)
-        {
-            throw Wrong($"line {e.Start.Line}: {e.Message}");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -97,6 +98,25 @@ internal sealed class ContextFile(string path)
         {
             throw CommandFailure.Refused(
                 $"cannot write {Path}: {e.Message}", "make the directory writable, or set GOQUEUE_CLI_CONFIG to another file", e);
+        }
+    }
+
+    /// <summary>Returns the syntax error, or null on success.</summary>
+    private static string? Load(string text, YamlStream yaml)
+    {
+        try
+        {
+            using StringReader reader = new(text);
+            yaml.Load(reader);
+            return null;
+        }
+        catch (YamlException error)
+        {
+            return error.InnerException?.Message ?? error.Message;
+        }
+        catch (InvalidOperationException)
+        {
+            return "a bracket or brace is not closed";
         }
     }
 

@@ -1,3 +1,4 @@
+using GoQueue.Core.Text;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
 
@@ -27,13 +28,12 @@ internal static class ConfigurationFile
                 return;
             }
 
-            using StreamReader reader = file.OpenText();
-            yaml.Load(reader);
-        }
-        catch (YamlException error)
-        {
-            problems.Add($"{path}:{error.Start.Line}: not valid YAML: {error.InnerException?.Message ?? error.Message}");
-            return;
+            string text = File.ReadAllText(path);
+            if (Load(text, yaml) is { } syntax)
+            {
+                problems.Add($"{path}:{SyntaxErrorLine.Find(text, static part => Load(part, []))}: not valid YAML: {syntax}");
+                return;
+            }
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
@@ -46,17 +46,40 @@ internal static class ConfigurationFile
             return;
         }
 
-        if (yaml.Documents.Count > 1)
+        if (yaml.Documents.Skip(1).FirstOrDefault(static other => other.RootNode is not YamlScalarNode { Value: "" }) is { } second)
         {
-            problems.Add($"{path}: one document is allowed, the file has {yaml.Documents.Count}");
+            problems.Add($"{path}:{second.RootNode.Start.Line}: one document is allowed, the file has {yaml.Documents.Count}");
         }
 
-        new Walk(path, variable, values, problems).Node(yaml.Documents[0].RootNode, prefix: string.Empty);
+        YamlNode root = yaml.Documents[0].RootNode;
+        new Walk(path, variable, values, problems).Node(root, prefix: string.Empty, root.Start.Line);
+    }
+
+    /// <summary>Returns the syntax error, or null on success.</summary>
+    private static string? Load(string text, YamlStream yaml)
+    {
+        try
+        {
+            using StringReader reader = new(text);
+            yaml.Load(reader);
+            return null;
+        }
+        catch (YamlException error)
+        {
+            return error.InnerException?.Message ?? error.Message;
+        }
+        catch (InvalidOperationException)
+        {
+            return "a bracket or brace is not closed";
+        }
     }
 
     private sealed class Walk(string path, Func<string, string?> variable, List<GivenValue> values, List<string> problems)
     {
-        public void Node(YamlNode node, string prefix)
+        private readonly HashSet<string> keys = new(StringComparer.Ordinal);
+
+        /// <param name="line">The line of the key. The value may be on a later line, or on an earlier one if it is an alias.</param>
+        public void Node(YamlNode node, string prefix, long line)
         {
             switch (node)
             {
@@ -65,46 +88,47 @@ internal static class ConfigurationFile
                     {
                         if (key is YamlScalarNode { Value: { Length: > 0 } name })
                         {
-                            Node(value, prefix.Length == 0 ? name : $"{prefix}.{name}");
+                            Node(value, prefix.Length == 0 ? name : $"{prefix}.{name}", key.Start.Line);
                         }
                         else
                         {
-                            problems.Add($"{Where(key)}: keys must be plain text");
+                            problems.Add($"{path}:{key.Start.Line}: keys must be plain text");
                         }
                     }
 
                     break;
-                case YamlScalarNode { Value: null or "" } when prefix.Length == 0:
-                    break; // an empty file
+                case YamlScalarNode { Value: null or "" } when prefix.Length == 0 || IsSection(prefix):
+                    break; // an empty file or section
                 case YamlScalarNode scalar:
-                    Scalar(scalar, prefix);
+                    Scalar(scalar, prefix, line);
                     break;
                 default:
-                    problems.Add($"{Where(node)}: {(prefix.Length == 0 ? "the file" : prefix)} must be {(prefix.Length == 0 ? "a mapping of keys to values" : "one value")}");
+                    problems.Add($"{path}:{line}: {(prefix.Length == 0 ? "the file" : prefix)} must be {(prefix.Length == 0 ? "a mapping of keys to values" : "one value")}");
                     break;
             }
         }
 
-        private void Scalar(YamlScalarNode scalar, string key)
+        private void Scalar(YamlScalarNode scalar, string key, long line)
         {
             if (key.Length == 0)
             {
-                problems.Add($"{Where(scalar)}: the file must be a mapping of keys to values");
+                problems.Add($"{path}:{line}: the file must be a mapping of keys to values");
             }
             else if (!VariableExpansion.TryExpand(scalar.Value ?? string.Empty, variable, out string text))
             {
-                problems.Add($"{key} = {scalar.Value} ({Where(scalar)}): {text}");
+                problems.Add($"{key} = {scalar.Value} ({path}:{line}): {text}");
             }
-            else if (values.Exists(earlier => earlier.Key == key))
+            else if (!keys.Add(key))
             {
-                problems.Add($"{key} ({Where(scalar)}): given twice in the file"); // once nested, once dotted; plain repeats are not valid YAML
+                problems.Add($"{key} ({path}:{line}): given twice in the file"); // once nested, once dotted; plain repeats are not valid YAML
             }
             else
             {
-                values.Add(new GivenValue(key, text, new OptionSource.File(path, scalar.Start.Line)));
+                values.Add(new GivenValue(key, text, new OptionSource.File(path, line)));
             }
         }
 
-        private string Where(YamlNode node) => $"{path}:{node.Start.Line}";
+        private static bool IsSection(string key) =>
+            OptionCatalog.Find(key) is null && OptionCatalog.All.Any(option => option.Key.StartsWith($"{key}.", StringComparison.Ordinal));
     }
 }

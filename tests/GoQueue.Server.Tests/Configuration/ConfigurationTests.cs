@@ -226,6 +226,34 @@ public sealed class ConfigurationTests : IDisposable
     [Fact]
     public void Help_names_every_option() => Assert.All(OptionCatalog.All, option => Assert.Contains(option.Key, HelpText.Render(), StringComparison.Ordinal));
 
+    [Theory]
+    [InlineData("storage:\n\ttail-cache: 1MiB", 5)]
+    [InlineData("\track: a", 4)]
+    [InlineData("grpc-port 2", 4)]
+    [InlineData("data: *unknown", 4)]
+    [InlineData("data: [a", 4)]
+    [InlineData("data: \"open", 4)]
+    [InlineData("http-port: 2", 4)]
+    [InlineData("unknown:\n\n  value", 4)]
+    [InlineData("rack: &name a\ngrpc-port: *name", 5)]
+    [InlineData("shutdown-timeout: 1M", 4)]
+    public void An_error_names_the_line_of_the_mistake(string mistake, int line)
+    {
+        string path = Write($"# comment\nhttp-port: 1\n\n{mistake}\n\nlog-format: json\nnode-id: a\n");
+
+        Assert.Contains($"{path}:{line}", Assert.Single(Load(["--config", path]).Problems), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("log-format", "JSON", "json")]
+    [InlineData("storage.tail-cache", "16mib", "16MiB")]
+    [InlineData("shutdown-timeout", "1 Min 30s", "90s")]
+    public void Values_are_case_insensitive_and_have_a_normal_spelling(string key, string typed, string normal)
+    {
+        Assert.Empty(Load(["--config", Write($"{key}: {typed}\nhttp:\n  # max-connections: 5\n---\n")]).Problems);
+        Assert.Equal(normal, OptionCatalog.Find(key)!.Normalize(typed));
+    }
+
     private static ConfigurationOutcome Load(string[] arguments, params (string Name, string Value)[] environment) =>
         ConfigurationLoader.Load(arguments, environment.ToDictionary(pair => pair.Name, pair => pair.Value, StringComparer.Ordinal));
 
