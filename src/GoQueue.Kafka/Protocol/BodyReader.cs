@@ -10,17 +10,26 @@ namespace GoQueue.Kafka.Protocol;
 /// </summary>
 internal ref struct BodyReader(ReadOnlySequence<byte> bytes, short version, bool isFlexible)
 {
+    public const int MaxEntries = 100_000;
+
+    /// <summary>Bounds nested arrays, which could each stay below <see cref="MaxEntries"/>.</summary>
+    public const int MaxTotalEntries = 500_000;
+
     private const int MaxText = short.MaxValue;
 
     private const int FirstItems = 16;
 
     private SequenceReader<byte> from = new(bytes);
     private uint tagLength;
+    private long totalEntries;
 
     public short Version { get; } = version;
 
     /// <summary>Some field could not be read.</summary>
     public bool IsBroken { get; private set; }
+
+    /// <summary>Reading stopped because an array exceeds a limit. <see cref="IsBroken"/> is also set.</summary>
+    public bool HasTooManyEntries { get; private set; }
 
     public readonly bool IsAtEnd => !IsBroken && from.End;
 
@@ -79,7 +88,14 @@ internal ref struct BodyReader(ReadOnlySequence<byte> bytes, short version, bool
     public int Count()
     {
         long count = isFlexible ? Varint() - 1L : Int32();
-        return count > from.Remaining ? Break<int>() : (int)Math.Max(count, -1);
+        if (count > from.Remaining)
+        {
+            return Break<int>();
+        }
+
+        totalEntries += Math.Max(count, 0);
+        HasTooManyEntries |= count > MaxEntries || totalEntries > MaxTotalEntries;
+        return HasTooManyEntries ? Break<int>() : (int)Math.Max(count, -1);
     }
 
     public KafkaError Error() => (KafkaError)Int16();

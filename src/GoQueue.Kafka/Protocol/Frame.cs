@@ -37,6 +37,12 @@ internal readonly record struct Frame(RequestHeader Header, Api? Api, KafkaReque
         BodyReader body = new(head.Rest, header.Version, api.IsFlexible(header.Version));
         body.End(); // tagged fields of the header
         KafkaRequest request = api.Read(ref body);
+        if (body.HasTooManyEntries)
+        {
+            return new Frame(header, api, null,
+                $"a {api.Key} request exceeds the limit of {BodyReader.MaxEntries} entries per array or {BodyReader.MaxTotalEntries} in total");
+        }
+
         if (body.IsBroken || head.IsBroken)
         {
             return new Frame(header, api, null, $"a {api.Key} request of version {header.Version} and {bytes.Length} bytes is malformed");

@@ -85,6 +85,7 @@ public sealed class GrpcDelayedTests : IClassFixture<NodeFixture>, IDisposable
             new() { Topic = "senseless" },
             new() { Topic = "senseless", Messages = { new DelayedMessage { DelayMs = 1, DeliverAtMs = 1 } } },
             new() { Topic = "senseless", Messages = { new DelayedMessage { DelayMs = -1 } } },
+            new() { Topic = "senseless", Messages = { new DelayedMessage { DeliverAtMs = 4102444800 } } },
             new() { Topic = "senseless", Messages = { new DelayedMessage { DeliverAtMs = long.MaxValue } } },
             new() { Topic = "senseless", Messages = { new DelayedMessage { DelayMs = long.MaxValue } } },
             new() { Topic = "senseless", Messages = { new DelayedMessage { Message = new Message { Priority = (PriorityLane)7 }, DelayMs = 1 } } },

@@ -12,7 +12,9 @@ internal sealed class BoundedGzip(int maxBytes) : ICompressionProvider
     /// <summary>Answers are sent plain, so nothing asks for this.</summary>
     public Stream CreateCompressionStream(Stream stream, CompressionLevel? compressionLevel) => new GZipStream(stream, compressionLevel ?? CompressionLevel.Fastest, leaveOpen: true);
 
-    public Stream CreateDecompressionStream(Stream stream)
+    public Stream CreateDecompressionStream(Stream stream) => Inflate(stream);
+
+    public MemoryStream Inflate(Stream stream)
     {
         using GZipStream gzip = new(stream, CompressionMode.Decompress);
         MemoryStream inflated = new();

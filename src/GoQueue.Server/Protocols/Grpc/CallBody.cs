@@ -19,6 +19,9 @@ internal sealed class CallBody(PipeReader input, bool expectsMessage, GrpcLimits
     private ReadOnlySequence<byte> unread;
     private bool isInsideMessage;
 
+    /// <summary>Checks each message before the gRPC library parses it. Null if the method needs no check.</summary>
+    public RequestScanner? Scanner { get; init; }
+
     public PipeReader Reader => this;
 
     /// <summary>Ends reading, now or when it comes to wait, with this exception. From any thread.</summary>
@@ -62,6 +65,12 @@ internal sealed class CallBody(PipeReader input, bool expectsMessage, GrpcLimits
         {
             input.AdvanceTo(result.Buffer.Start);
             throw reason;
+        }
+
+        if (Scanner?.CheckFrame(result.Buffer, limits.MaxMessageBytes) is { } error)
+        {
+            input.AdvanceTo(result.Buffer.End);
+            throw Refusal.Of(error);
         }
 
         unread = result.Buffer;

@@ -37,7 +37,7 @@ internal sealed class GrpcFrontDoor(GrpcLimits limits, NodeServing serving, Acce
             : CallHeaders.Refuse(http.Request.Headers, limits) ?? ((await access.RefuseAsync(http) ?? await quotas.AdmitAsync(http)) is { } denied ? Refusal.Of(denied) : null);
         if (refusal is null)
         {
-            await RunAsync(http, next, method!.Method.Type is MethodType.Unary or MethodType.ServerStreaming);
+            await RunAsync(http, next, method!.Method);
             await access.EndedAsync(http, ResultOf(http));
             return;
         }
@@ -52,12 +52,13 @@ internal sealed class GrpcFrontDoor(GrpcLimits limits, NodeServing serving, Acce
         Write(http, refusal);
     }
 
-    private async Task RunAsync(HttpContext http, RequestDelegate next, bool takesOneMessage)
+    private async Task RunAsync(HttpContext http, RequestDelegate next, IMethod method)
     {
+        bool takesOneMessage = method.Type is MethodType.Unary or MethodType.ServerStreaming;
         ClientConnection? connection = http.Features.Get<ClientConnection>();
         connection?.RequestBegan(http);
         LiftBodyLimits(http);
-        CallBody body = new(http.Request.BodyReader, takesOneMessage, limits, watchdog);
+        CallBody body = new(http.Request.BodyReader, takesOneMessage, limits, watchdog) { Scanner = RequestScanner.For(method) };
         http.Features.Set<IRequestBodyPipeFeature>(body);
         if (!takesOneMessage && http.Request.Headers.ContainsKey("grpc-timeout"))
         {

@@ -62,7 +62,7 @@ internal sealed class RestContext(
     public async ValueTask<Result<RequestBody>> ReadBodyAsync(HttpContext context)
     {
         Result<RequestBody> body = await RequestBody.ReadAsync(context, Limits, bodyMemory);
-        if (!body.IsOk || Access.RefuseAfterWait(context) is not { } refusal)
+        if (!body.IsOk || (Access.RefuseAfterWait(context) ?? JsonListLimits.Check(body.Value.Span)) is not { } refusal)
         {
             return body;
         }
@@ -100,7 +100,7 @@ internal sealed class RestContext(
         where T : class, IMessage<T>, new()
     {
         using RequestBody? body = await ReadJsonAsync(context);
-        if (body is null)
+        if (body is null || await RejectLongListsAsync(context, body))
         {
             return null;
         }
@@ -130,7 +130,7 @@ internal sealed class RestContext(
         where T : class
     {
         using RequestBody? body = await ReadJsonAsync(context);
-        if (body is null)
+        if (body is null || await RejectLongListsAsync(context, body))
         {
             return null;
         }
@@ -193,4 +193,16 @@ internal sealed class RestContext(
     public static Error UnknownPartition(TopicImage topic, int index) =>
         new(ErrorCode.UnknownPartition,
             $"topic {topic.Name} has partitions 0 to {topic.Partitions.Count - 1}; partition {index} does not exist");
+
+    /// <summary>Returns true if the body exceeds a list limit, in which case the error response has been written.</summary>
+    private static async ValueTask<bool> RejectLongListsAsync(HttpContext context, RequestBody body)
+    {
+        if (JsonListLimits.Check(body.Span) is not { } error)
+        {
+            return false;
+        }
+
+        await Problem.WriteAsync(context, error);
+        return true;
+    }
 }

@@ -5,6 +5,7 @@ using System.Text.Unicode;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;
+using GoQueue.Server.Protocols;
 using GoQueue.Server.Protocols.Grpc.Wire;
 
 namespace GoQueue.Server.Api.Publishing.Grpc;
@@ -18,6 +19,9 @@ internal sealed class PublishRequestParser
 
     /// <summary>Headers of all messages, one after the other.</summary>
     public List<RecordHeader> Headers { get; } = [];
+
+    /// <summary>Whether parsing stopped at the limit for all headers of a request.</summary>
+    public bool HasTooManyHeaders => Headers.Count > ListLimits.MaxTotalEntries;
 
     public string Topic { get; private set; } = string.Empty;
 
@@ -153,7 +157,7 @@ internal sealed class PublishRequestParser
                     break;
             }
 
-            if (!read)
+            if (!read || HasTooManyHeaders)
             {
                 return false;
             }

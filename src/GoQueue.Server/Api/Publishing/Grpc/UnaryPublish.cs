@@ -8,6 +8,7 @@ using GoQueue.Core.Records;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Topics;
 using GoQueue.Server.Configuration;
+using GoQueue.Server.Protocols;
 using GoQueue.Server.Protocols.Grpc;
 using GoQueue.Server.Protocols.Routing;
 
@@ -56,7 +57,9 @@ internal sealed class UnaryPublish : IDisposable
     {
         if (!request.TryParse(new ReadOnlySequence<byte>(message, 0, messageBytes), limits.MaxPublishMessages))
         {
-            return new Error(ErrorCode.MalformedRequest, "the request is not a valid PublishRequest");
+            return request.HasTooManyHeaders
+                ? ListLimits.TooLong("headers", ListLimits.MaxTotalEntries)
+                : new Error(ErrorCode.MalformedRequest, "the request is not a valid PublishRequest");
         }
 
         if (request.Messages.Count is 0 || request.Messages.Count > limits.MaxPublishMessages)

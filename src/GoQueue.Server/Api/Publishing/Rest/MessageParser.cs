@@ -171,6 +171,11 @@ internal sealed class MessageParser : IDisposable
                     $"header '{StrictJson.Shorten(name)}' appears twice; specify its values as an array");
             }
 
+            if (headerNames.Count > MaxHeaders)
+            {
+                throw RequestRefusedException.Malformed($"the message has more than {MaxHeaders} headers");
+            }
+
             reader.Read();
             if (reader.TokenType != JsonTokenType.StartArray)
             {

@@ -13,10 +13,13 @@ internal sealed class ObjectNames
     private readonly Frame[] frames = new Frame[StrictJson.MaxDepth + 1];
     private readonly List<Range> names = [];
     private int depth;
+    private int hashedNames; // in all open objects
 
     public void Clear()
     {
+        Array.Clear(frames, 0, depth);
         depth = 0;
+        hashedNames = 0;
         names.Clear();
     }
 
@@ -26,6 +29,7 @@ internal sealed class ObjectNames
     {
         ref Frame frame = ref frames[--depth];
         names.RemoveRange(frame.First, names.Count - frame.First);
+        hashedNames -= frame.Many?.Count ?? 0;
         frame.Many = null;
     }
 
@@ -53,10 +57,17 @@ internal sealed class ObjectNames
             }
 
             frame.Many = new HashSet<string>(StringComparer.Ordinal);
+            hashedNames += names.Count - frame.First;
             for (int i = frame.First; i < names.Count; i++)
             {
                 frame.Many.Add(System.Text.Encoding.UTF8.GetString(body[names[i]]));
             }
+        }
+
+        if (++hashedNames > ListLimits.MaxTotalEntries)
+        {
+            throw RequestRefusedException.Malformed(
+                $"a JSON object in a message exceeds the limit of {ListLimits.MaxTotalEntries} keys; send the value as a string");
         }
 
         if (!frame.Many.Add(reader.GetString()!))
