@@ -39,6 +39,18 @@ public sealed class TestBrokerTests : IAsyncLifetime
         Assert.Equal(24, (await ReadAsync("orders")).Count);
     }
 
+    [Theory]
+    [InlineData(null, "")]
+    [InlineData("", null)]
+    public async Task A_schedule_distinguishes_null_from_empty_keys_and_values(string? key, string? value)
+    {
+        await Client.Schedules.CreateAsync("orders", "hourly", ScheduleRule.OfInterval(TimeSpan.FromHours(1)), ProducerMessage.OfText(key, value));
+
+        ProducerMessage stored = (await Client.Schedules.GetAsync("orders", "hourly")).Message!.Value;
+
+        Assert.Equal((key?.Length, value?.Length), (stored.Key?.Length, stored.Value?.Length));
+    }
+
     [Fact]
     public async Task A_lease_that_is_not_settled_in_time_runs_out_and_the_message_comes_again_until_it_is_a_dead_letter()
     {

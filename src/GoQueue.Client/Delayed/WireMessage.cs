@@ -29,9 +29,12 @@ internal static class WireMessage
     }
 
     /// <summary>Without its timestamp.</summary>
-    public static ProducerMessage Read(Message wire) => new(wire.HasKey ? wire.Key.Memory : null, wire.HasValue ? wire.Value.Memory : null)
+    public static ProducerMessage Read(Message wire) => new(Optional(wire.HasKey, wire.Key), Optional(wire.HasValue, wire.Value))
     {
         Priority = (Core.Records.PriorityLane)wire.Priority,
         Headers = wire.Headers.Select(static header => new RecordHeader(header.Key, header.Value.Memory)).ToArray(),
     };
+
+    // A null literal would convert to an empty memory, by way of byte[].
+    private static ReadOnlyMemory<byte>? Optional(bool isSet, ByteString bytes) => isSet ? bytes.Memory : default(ReadOnlyMemory<byte>?);
 }
