@@ -1,13 +1,8 @@
-using GoQueue.Broker.Delayed;
+using GoQueue.Broker;
 using GoQueue.Broker.Forwarding;
-using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Producers;
-using GoQueue.Broker.Redriving;
-using GoQueue.Broker.Schemas;
 using GoQueue.Broker.Topics;
-using GoQueue.Broker.Tracing;
-using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Topics;
@@ -26,31 +21,16 @@ internal sealed class BrokerPorts(ServerOptions options) : ITopicRequests, IPart
 
     public bool IsOpen => broker is not null;
 
-    public IPartitionRequests Here => Broker.Partitions;
-
-    public IDeletedTopicRequests DeletedTopics => Broker.DeletedTopics;
-
-    public IGroupRequests Groups => Broker.Groups;
-
-    public IRedriveRequests Redrives => Broker.Redrives;
-
-    public IDelayedRequests Delayed => Broker.Delayed;
-
-    public ITransactionRequests Transactions => Broker.Transactions;
-
-    public IScheduleRequests Schedules => Broker.Schedules;
-
-    public ISchemaRequests Schemas => Broker.Schemas;
-
-    public ITraceRequests Traces => Broker.Traces;
+    public IPartitionRequests Here => Api.Partitions;
 
     /// <summary>Null until the broker has recovered.</summary>
     public RunningBroker? IfOpen => broker;
 
     /// <summary>The newest metadata applied here.</summary>
-    public MetadataImage Image => Broker.Metadata.Image;
+    public MetadataImage Image => Api.Metadata.Image;
 
-    private RunningBroker Broker
+    /// <summary>The interfaces of all features. Available once the broker has recovered.</summary>
+    public BrokerApi Api
     {
         get
         {
@@ -60,7 +40,7 @@ internal sealed class BrokerPorts(ServerOptions options) : ITopicRequests, IPart
         }
     }
 
-    private IPartitionRoutes Routes => Broker.Routes;
+    private IPartitionRoutes Routes => Api.Routes;
 
     public void Open(RunningBroker running)
     {
@@ -71,32 +51,32 @@ internal sealed class BrokerPorts(ServerOptions options) : ITopicRequests, IPart
     public NodeId Self => options.NodeId;
 
     public ValueTask<MetadataImage> WaitForChangeAsync(long seenVersion, CancellationToken cancellationToken) =>
-        Broker.Metadata.WaitForChangeAsync(seenVersion, cancellationToken);
+        Api.Metadata.WaitForChangeAsync(seenVersion, cancellationToken);
 
     public bool LeadsHere(TopicPartition partition) => Routes.LeadsHere(partition);
 
     public LeaderHint? LeaderOf(TopicPartition partition) => Routes.LeaderOf(partition);
 
     public ValueTask<Result<TopicImage>> CreateAsync(CreateTopic request, CancellationToken cancellationToken) =>
-        Broker.Topics.CreateAsync(request, cancellationToken);
+        Api.Topics.CreateAsync(request, cancellationToken);
 
-    public Result<TopicImage> Describe(string name) => Broker.Topics.Describe(name);
+    public Result<TopicImage> Describe(string name) => Api.Topics.Describe(name);
 
     public ValueTask<Result<TopicImage>> DescribeAsync(string name, TopicId known, CancellationToken cancellationToken) =>
-        Broker.Topics.DescribeAsync(name, known, cancellationToken);
+        Api.Topics.DescribeAsync(name, known, cancellationToken);
 
-    public TopicSettings Defaults => Broker.Topics.Defaults;
+    public TopicSettings Defaults => Api.Topics.Defaults;
 
-    public IReadOnlyList<TopicImage> List() => Broker.Topics.List();
+    public IReadOnlyList<TopicImage> List() => Api.Topics.List();
 
     public ValueTask<Result<TopicImage>> AlterAsync(string name, TopicSettingsPatch patch, long? expectedVersion, CancellationToken cancellationToken) =>
-        Broker.Topics.AlterAsync(name, patch, expectedVersion, cancellationToken);
+        Api.Topics.AlterAsync(name, patch, expectedVersion, cancellationToken);
 
     public ValueTask<Result<TopicImage>> AddPartitionsAsync(string name, int total, long? expectedVersion, CancellationToken cancellationToken) =>
-        Broker.Topics.AddPartitionsAsync(name, total, expectedVersion, cancellationToken);
+        Api.Topics.AddPartitionsAsync(name, total, expectedVersion, cancellationToken);
 
     public ValueTask<Result<TopicImage>> DeleteAsync(string name, CancellationToken cancellationToken) =>
-        Broker.Topics.DeleteAsync(name, cancellationToken);
+        Api.Topics.DeleteAsync(name, cancellationToken);
 
     public ValueTask<PublishReceipt> PublishAsync(PublishRequest request) => Routes.PublishAsync(request);
 
@@ -116,5 +96,5 @@ internal sealed class BrokerPorts(ServerOptions options) : ITopicRequests, IPart
         Routes.OperateAsync(partition, operation, cancellationToken);
 
     public ValueTask<Result<ProducerIdentity>> InitProducerAsync(CancellationToken cancellationToken) =>
-        Broker.Producers.InitProducerAsync(cancellationToken);
+        Api.Producers.InitProducerAsync(cancellationToken);
 }

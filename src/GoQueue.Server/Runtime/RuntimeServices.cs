@@ -24,7 +24,7 @@ internal static class RuntimeServices
         services.AddSingleton<IPartitionRoutes>(static all => all.GetRequiredService<BrokerPorts>());
         services.AddSingleton<IMetadataView>(static all => all.GetRequiredService<BrokerPorts>());
         services.AddSingleton<IProducerRequests>(static all => all.GetRequiredService<BrokerPorts>());
-        services.AddSingleton<Func<IDeletedTopicRequests>>(static all => () => all.GetRequiredService<BrokerPorts>().DeletedTopics);
-        services.AddSingleton<Func<IGroupRequests>>(static all => () => all.GetRequiredService<BrokerPorts>().Groups);
+        services.AddSingleton<Func<IDeletedTopicRequests>>(static all => () => all.GetRequiredService<BrokerPorts>().Api.DeletedTopics);
+        services.AddSingleton<Func<IGroupRequests>>(static all => () => all.GetRequiredService<BrokerPorts>().Api.Groups);
     }
 }

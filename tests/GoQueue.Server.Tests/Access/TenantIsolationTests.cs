@@ -140,13 +140,13 @@ public sealed class TenantIsolationTests(TenantCluster cluster) : IClassFixture<
         BrokerPorts broker = Node.Node.Host.Services.GetRequiredService<BrokerPorts>();
         TransactionReference guessed = new("beta/guess", new ProducerIdentity(broker.Image.NextProducerId, 0));
 
-        Task<Core.Result<TransactionImage>> begin = broker.Transactions.BeginAsync(
+        Task<Core.Result<TransactionImage>> begin = broker.Api.Transactions.BeginAsync(
             new BeginRequest("acme/new", null, ""), default).AsTask();
-        Core.Result<ProducerIdentity> abort = await broker.Transactions.EndAsync(guessed, isCommit: false, default);
+        Core.Result<ProducerIdentity> abort = await broker.Api.Transactions.EndAsync(guessed, isCommit: false, default);
 
         Assert.Equal(guessed.Producer.Id, (await begin).Value.ProducerId);
         Assert.Equal(Core.ErrorCode.UnknownTransaction, abort.Error.Code);
-        Assert.Equal(default, await broker.Transactions.CheckAsync(guessed with { TransactionalId = "acme/new" }, default));
+        Assert.Equal(default, await broker.Api.Transactions.CheckAsync(guessed with { TransactionalId = "acme/new" }, default));
     }
 
     [Fact]

@@ -58,7 +58,7 @@ internal sealed class DecodedEndpoint(RestContext rest, BrokerPorts broker)
         }
 
         if (!(await FindSchemaAsync(target.Topic, coded.Schema, context.RequestAborted)).TryGet(out SchemaImage? schema, out error)
-            || !broker.Schemas.Decode(schema, coded.Payload, coded.IsFramed).TryGet(out string? json, out error))
+            || !broker.Api.Schemas.Decode(schema, coded.Payload, coded.IsFramed).TryGet(out string? json, out error))
         {
             await Problem.WriteAsync(context, error);
             return;
@@ -73,7 +73,7 @@ internal sealed class DecodedEndpoint(RestContext rest, BrokerPorts broker)
     /// <summary>The publisher chooses the schema id of a message, so only schemas of the topic's tenant are used for decoding.</summary>
     private async ValueTask<Result<SchemaImage>> FindSchemaAsync(TopicImage topic, int id, CancellationToken cancellationToken)
     {
-        Result<SchemaImage> found = await broker.Schemas.FindAsync(id, cancellationToken);
+        Result<SchemaImage> found = await broker.Api.Schemas.FindAsync(id, cancellationToken);
         MetadataImage image = broker.Image;
         return found.IsOk && !image.Schemas.IsOwnedBy(id, image.Tenants.OwnerOf(topic.Name), image.Tenants)
             ? new Error(ErrorCode.UnknownSchema, $"no schema has the id {id}")

@@ -65,7 +65,7 @@ internal sealed class StateEndpoint(RestContext rest, BrokerPorts broker)
             return state with { State = offset < range.HighWatermark ? "undecided" : "beyond" };
         }
 
-        if ((await broker.Delayed.GetAsync(partition, offset, cancellationToken)).TryGet(out WaitingMessage waiting, out _))
+        if ((await broker.Api.Delayed.GetAsync(partition, offset, cancellationToken)).TryGet(out WaitingMessage waiting, out _))
         {
             return state with { State = "scheduled", DeliverAt = waiting.DeliverAt.Value };
         }
@@ -89,7 +89,7 @@ internal sealed class StateEndpoint(RestContext rest, BrokerPorts broker)
     /// <summary>Of the groups that have read in this partition.</summary>
     private async Task<IReadOnlyList<MessageInGroup>> GroupsAsync(HttpContext context, TopicPartition partition, Offset offset)
     {
-        if (!(await broker.Groups.ListAsync(context.RequestAborted)).TryGet(out IReadOnlyList<GroupSummary>? all, out _))
+        if (!(await broker.Api.Groups.ListAsync(context.RequestAborted)).TryGet(out IReadOnlyList<GroupSummary>? all, out _))
         {
             return [];
         }
@@ -97,10 +97,10 @@ internal sealed class StateEndpoint(RestContext rest, BrokerPorts broker)
         GroupSummary[] shown = [.. all.Where(group => rest.Access.Shows(context, ResourceKind.Group, group.Group)).Take(MostGroups)];
         MessageInGroup?[] found = new MessageInGroup?[shown.Length];
         await Parallel.ForAsync(0, shown.Length, new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = context.RequestAborted }, async (i, token) =>
-            found[i] = (await broker.Groups.DescribeMessagesAsync(shown[i].Group, partition, offset, offset.Next, token)).TryGet(out GroupMessages? messages, out Error why)
+            found[i] = (await broker.Api.Groups.DescribeMessagesAsync(shown[i].Group, partition, offset, offset.Next, token)).TryGet(out GroupMessages? messages, out Error why)
                 ? messages.Start.IsNone ? null : StateOf(shown[i], messages, offset)
                 : why.Code == ErrorCode.UnknownGroup ? null : new MessageInGroup { Group = shown[i].Group, State = "unknown", Detail = context.Shown(why).Detail });
-        IReadOnlyList<SkippingReset> skips = found.Any(static state => state?.State == Done) ? await broker.Traces.FindSkipsAsync(partition, offset, context.RequestAborted) : [];
+        IReadOnlyList<SkippingReset> skips = found.Any(static state => state?.State == Done) ? await broker.Api.Traces.FindSkipsAsync(partition, offset, context.RequestAborted) : [];
         return [.. found.OfType<MessageInGroup>().Select(state => WithSkip(state, skips) with { Group = context.Shown(state.Group) })];
     }
 

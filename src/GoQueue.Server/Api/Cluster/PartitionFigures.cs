@@ -21,7 +21,7 @@ internal sealed class PartitionFigures(BrokerPorts broker, IPartitionRoutes part
     public async ValueTask<Result<(long Messages, UnixMillis? Oldest)>> CountAsync(TopicPartition partition, CancellationToken cancellationToken)
     {
         if (!(await partitions.OffsetsAsync(partition, cancellationToken)).TryGet(out PartitionOffsets range, out Error error)
-            || !(await broker.Groups.CountMessagesAsync(partition, range.HighWatermark, cancellationToken)).TryGet(out long messages, out error))
+            || !(await broker.Api.Groups.CountMessagesAsync(partition, range.HighWatermark, cancellationToken)).TryGet(out long messages, out error))
         {
             return error;
         }
@@ -44,8 +44,8 @@ internal sealed class PartitionFigures(BrokerPorts broker, IPartitionRoutes part
         }
 
         return (await partitions.OffsetsAsync(partition, cancellationToken)).TryGet(out PartitionOffsets range, out error)
-            && (await broker.Groups.CountMessagesAsync(partition, first, cancellationToken)).TryGet(out long before, out error)
-            && (await broker.Groups.CountMessagesAsync(partition, range.HighWatermark, cancellationToken)).TryGet(out long all, out error)
+            && (await broker.Api.Groups.CountMessagesAsync(partition, first, cancellationToken)).TryGet(out long before, out error)
+            && (await broker.Api.Groups.CountMessagesAsync(partition, range.HighWatermark, cancellationToken)).TryGet(out long all, out error)
             ? Math.Max(0, all - before) : error;
     }
 

@@ -28,7 +28,7 @@ internal sealed class LetterEndpoints(RestContext rest, BrokerPorts broker)
         LetterTopic?[] topics = new LetterTopic?[all.Length];
         await Parallel.ForAsync(0, all.Length, new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = context.RequestAborted }, async (i, token) =>
         {
-            if ((await broker.Groups.DescribeAsync(all[i].Name, all[i].Name, token)).TryGet(out IReadOnlyList<GroupPartition>? places, out _))
+            if ((await broker.Api.Groups.DescribeAsync(all[i].Name, all[i].Name, token)).TryGet(out IReadOnlyList<GroupPartition>? places, out _))
             {
                 long oldest = places.Max(static place => place.LagMillis);
                 topics[i] = new LetterTopic { Topic = context.Shown(all[i].Name), Letters = places.Sum(static place => place.Lag), OldestMs = oldest == 0 ? null : rest.Now.Value - oldest };
@@ -56,7 +56,7 @@ internal sealed class LetterEndpoints(RestContext rest, BrokerPorts broker)
         }
 
         Dictionary<(string Reason, string Group, string? Source), LetterReason> reasons = [];
-        LetterScan scan = new(rest.Partitions, broker.Groups, rest.Time);
+        LetterScan scan = new(rest.Partitions, broker.Api.Groups, rest.Time);
         if (!(await scan.ReadAsync(topic, null, budget, (in Record letter, PartitionIndex partition) => Count(letter, partition, reasons), context.RequestAborted)).TryGet(out LettersRead? read, out Error error))
         {
             await Problem.WriteAsync(context, error);

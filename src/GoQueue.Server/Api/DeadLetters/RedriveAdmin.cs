@@ -39,25 +39,25 @@ internal sealed class RedriveAdmin(BrokerPorts broker, AccessGate access)
             MaxRedrives = request.HasMaxRedrives ? request.MaxRedrives : RedriveChoice.UsualMaxRedrives,
         };
         Caller caller = http.Caller();
-        Result<Redrive> planned = await broker.Redrives.PlanAsync(
+        Result<Redrive> planned = await broker.Api.Redrives.PlanAsync(
             request.Topic, choice, caller.User, name => access.Decide(caller, AccessActions.Publish, ResourceKind.Topic, name).IsAllowed, cancellationToken);
         return planned.TryGet(out Redrive? redrive, out Error failed) ? new V1.RedrivesPlanResponse { Redrive = ToWire(redrive) } : failed;
     }
 
     public async ValueTask<Result<V1.RedrivesStartResponse>> StartAsync(V1.RedrivesStartRequest request, HttpContext http, CancellationToken cancellationToken) =>
-        (await ChangeAsync(http, request.Id, broker.Redrives.StartAsync, cancellationToken)).TryGet(out V1.Redrive? redrive, out Error error) ? new V1.RedrivesStartResponse { Redrive = redrive } : error;
+        (await ChangeAsync(http, request.Id, broker.Api.Redrives.StartAsync, cancellationToken)).TryGet(out V1.Redrive? redrive, out Error error) ? new V1.RedrivesStartResponse { Redrive = redrive } : error;
 
     public async ValueTask<Result<V1.RedrivesPauseResponse>> PauseAsync(V1.RedrivesPauseRequest request, HttpContext http, CancellationToken cancellationToken) =>
-        (await ChangeAsync(http, request.Id, broker.Redrives.PauseAsync, cancellationToken)).TryGet(out V1.Redrive? redrive, out Error error) ? new V1.RedrivesPauseResponse { Redrive = redrive } : error;
+        (await ChangeAsync(http, request.Id, broker.Api.Redrives.PauseAsync, cancellationToken)).TryGet(out V1.Redrive? redrive, out Error error) ? new V1.RedrivesPauseResponse { Redrive = redrive } : error;
 
     public async ValueTask<Result<V1.RedrivesCancelResponse>> CancelAsync(V1.RedrivesCancelRequest request, HttpContext http, CancellationToken cancellationToken) =>
-        (await ChangeAsync(http, request.Id, broker.Redrives.CancelAsync, cancellationToken)).TryGet(out V1.Redrive? redrive, out Error error) ? new V1.RedrivesCancelResponse { Redrive = redrive } : error;
+        (await ChangeAsync(http, request.Id, broker.Api.Redrives.CancelAsync, cancellationToken)).TryGet(out V1.Redrive? redrive, out Error error) ? new V1.RedrivesCancelResponse { Redrive = redrive } : error;
 
     public async ValueTask<Result<V1.RedrivesGetResponse>> GetAsync(V1.RedrivesGetRequest request, HttpContext http, CancellationToken cancellationToken) =>
         (await FindAsync(http, request.Id, cancellationToken)).TryGet(out Redrive? redrive, out Error error) ? new V1.RedrivesGetResponse { Redrive = ToWire(redrive) } : error;
 
     /// <summary>Those that the caller may not see are taken out of the answer on its way.</summary>
-    public V1.RedrivesListResponse List() => new() { Redrives = { broker.Redrives.List().Select(ToWire) } };
+    public V1.RedrivesListResponse List() => new() { Redrives = { broker.Api.Redrives.List().Select(ToWire) } };
 
     private async ValueTask<Result<V1.Redrive>> ChangeAsync(HttpContext http, long id, Func<long, CancellationToken, ValueTask<Result<Redrive>>> change, CancellationToken cancellationToken)
     {
@@ -78,7 +78,7 @@ internal sealed class RedriveAdmin(BrokerPorts broker, AccessGate access)
 
     private async ValueTask<Result<Redrive>> FindAsync(HttpContext http, long id, CancellationToken cancellationToken)
     {
-        Result<Redrive> found = await broker.Redrives.GetAsync(id, cancellationToken);
+        Result<Redrive> found = await broker.Api.Redrives.GetAsync(id, cancellationToken);
         return !found.IsOk || access.Shows(http, ResourceKind.Topic, found.Value.Topic) ? found : new Error(ErrorCode.UnknownJob,
             $"redrive {id} does not exist, or it has finished and its record was removed");
     }

@@ -28,7 +28,7 @@ internal sealed class DelayStatsEndpoint(RestContext rest, BrokerPorts broker)
         }
 
         TopicImage[] asked = only is null ? [.. rest.Topics.List().Where(topic => rest.Access.Decide(context.Caller(), AccessActions.Describe, ResourceKind.Topic, topic.Name).IsAllowed)] : [only];
-        if (!(await asked.AskAllAsync(broker.Delayed.DescribeAsync, context.RequestAborted)).TryGet(out (TopicImage Topic, DelayFigures Figures)[]? all, out Error refused))
+        if (!(await asked.AskAllAsync(broker.Api.Delayed.DescribeAsync, context.RequestAborted)).TryGet(out (TopicImage Topic, DelayFigures Figures)[]? all, out Error refused))
         {
             await Problem.WriteAsync(context, refused);
             return;

@@ -39,7 +39,7 @@ internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, G
         }
 
         int keyless = spread.Next(topic);
-        (UnixMillis now, UnixMillis delaysFrom) = (UnixMillis.From(time), broker.Delayed.Now);
+        (UnixMillis now, UnixMillis delaysFrom) = (UnixMillis.From(time), broker.Api.Delayed.Now);
         SortedDictionary<(int Partition, int Alone), List<int>> together = [];
         (UnixMillis DueAt, Range Batch, IdHash Id)[] messages = new (UnixMillis, Range, IdHash)[request.Messages.Count];
         using PooledBytes batches = new(0);
@@ -120,13 +120,13 @@ internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, G
     /// <summary>The messages as stored batches, which each protocol encodes in its own way.</summary>
     public async ValueTask<Result<WaitingMessages>> ListPendingAsync(V1.DelayedListRequest request, CancellationToken cancellationToken) =>
         request.HasPartition
-            ? await broker.Delayed.ListAsync(
+            ? await broker.Api.Delayed.ListAsync(
                 PartitionOf(request.Topic, request.Partition),
                 new UnixMillis(request.AfterMs),
                 new Offset(request.AfterOffset),
                 request.MaxMessages,
                 cancellationToken)
-            : await broker.Delayed.ListAsync(broker.Describe(request.Topic).OrRefuse(), request.MaxMessages, cancellationToken);
+            : await broker.Api.Delayed.ListAsync(broker.Describe(request.Topic).OrRefuse(), request.MaxMessages, cancellationToken);
 
     /// <summary>The message as a stored batch.</summary>
     public ValueTask<Result<WaitingMessage>> FindAsync(V1.DelayedGetRequest request, CancellationToken cancellationToken) =>
@@ -134,7 +134,7 @@ internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, G
 
     public async ValueTask<Result<V1.DelayedDescribeResponse>> DescribeAsync(V1.DelayedDescribeRequest request, CancellationToken cancellationToken)
     {
-        DelayFigures figures = (await broker.Delayed.DescribeAsync(broker.Describe(request.Topic).OrRefuse(), cancellationToken)).OrRefuse();
+        DelayFigures figures = (await broker.Api.Delayed.DescribeAsync(broker.Describe(request.Topic).OrRefuse(), cancellationToken)).OrRefuse();
         return new V1.DelayedDescribeResponse
         {
             Pending = figures.Pending, Delivered = figures.Delivered, LatenessP50Ms = figures.P50Millis, LatenessP99Ms = figures.P99Millis, LatenessMaxMs = figures.MaxMillis,
@@ -166,19 +166,19 @@ internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, G
             request,
             topic,
             deliverAt,
-            broker.Delayed.Now,
+            broker.Api.Delayed.Now,
             () => FindAsync(topic, request.ScheduleKey, request.Partition, request.Offset, cancellationToken),
             () => ChangeAsync(topic, request.ScheduleKey, request.Partition, request.Offset, (partition, offset) => delayed.MoveAsync(partition, offset, deliverAt, cancellationToken), cancellationToken));
     }
 
     private async ValueTask<IDelayedRequests> InAsync(V1.Transaction? named, CancellationToken cancellationToken) =>
-        await transactions.EnterAsync(named, cancellationToken) is { } transaction ? broker.Delayed.In(transaction) : broker.Delayed;
+        await transactions.EnterAsync(named, cancellationToken) is { } transaction ? broker.Api.Delayed.In(transaction) : broker.Api.Delayed;
 
     private ValueTask<Result<WaitingMessage>> FindAsync(TopicImage topic, string scheduleKey, int partition, long offset, CancellationToken cancellationToken) => scheduleKey.Length > 0
-        ? broker.Delayed.FindAsync(topic, scheduleKey, cancellationToken) : broker.Delayed.GetAsync(PartitionOf(topic.Name, partition), OffsetOf(offset), cancellationToken);
+        ? broker.Api.Delayed.FindAsync(topic, scheduleKey, cancellationToken) : broker.Api.Delayed.GetAsync(PartitionOf(topic.Name, partition), OffsetOf(offset), cancellationToken);
 
     private ValueTask<Error> ChangeAsync(TopicImage topic, string scheduleKey, int partition, long offset, Func<TopicPartition, Offset, ValueTask<Error>> change, CancellationToken cancellationToken) =>
-        scheduleKey.Length > 0 ? broker.Delayed.ChangeAsync(topic, scheduleKey, change, cancellationToken) : change(PartitionOf(topic.Name, partition), OffsetOf(offset));
+        scheduleKey.Length > 0 ? broker.Api.Delayed.ChangeAsync(topic, scheduleKey, change, cancellationToken) : change(PartitionOf(topic.Name, partition), OffsetOf(offset));
 
     private static UnixMillis DueAt(V1.DelayedMessage message, UnixMillis now)
     {

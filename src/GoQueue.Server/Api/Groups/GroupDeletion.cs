@@ -14,12 +14,12 @@ namespace GoQueue.Server.Api.Groups;
 internal sealed class GroupDeletion(BrokerPorts broker, AccessGate access)
 {
     public async ValueTask<Result<V1.GroupsDeleteResponse>> DeleteAsync(V1.GroupsDeleteRequest request, HttpContext http, CancellationToken cancellationToken) =>
-        (await ActPlans.RunAsync(request, () => LookAsync(http, request.Group, cancellationToken), () => broker.Groups.DeleteAsync(request.Group, cancellationToken))).TryGet(out V1.Plan? plan, out Error error)
+        (await ActPlans.RunAsync(request, () => LookAsync(http, request.Group, cancellationToken), () => broker.Api.Groups.DeleteAsync(request.Group, cancellationToken))).TryGet(out V1.Plan? plan, out Error error)
             ? new V1.GroupsDeleteResponse { Plan = plan } : error;
 
     private async ValueTask<Result<IReadOnlyList<PlannedChange>>> LookAsync(HttpContext http, string name, CancellationToken cancellationToken)
     {
-        if (!(await broker.Groups.DescribeAsync(name, cancellationToken)).TryGet(out GroupDescription? group, out Error unknown))
+        if (!(await broker.Api.Groups.DescribeAsync(name, cancellationToken)).TryGet(out GroupDescription? group, out Error unknown))
         {
             return unknown;
         }

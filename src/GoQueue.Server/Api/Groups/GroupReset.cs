@@ -12,7 +12,7 @@ internal static class GroupReset
 {
     public static async ValueTask<Result<IReadOnlyList<PositionChange>>> RunAsync(BrokerPorts broker, HttpContext http, ResetOffsetsRequest request, CancellationToken cancellationToken)
     {
-        Result<IReadOnlyList<PositionChange>> moved = await broker.Groups.ResetOffsetsAsync(request with { By = http.Caller().Author }, cancellationToken);
+        Result<IReadOnlyList<PositionChange>> moved = await broker.Api.Groups.ResetOffsetsAsync(request with { By = http.Caller().Author }, cancellationToken);
         if (moved.IsOk && !request.IsDryRun)
         {
             AuditTrail.Attend(http);

@@ -37,14 +37,14 @@ internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing le
             Start = StartOf(request.Start),
             Order = OrderOf(request.Order),
         };
-        return mapping.ToWire((await broker.Groups.JoinAsync(join, cancellationToken)).OrRefuse());
+        return mapping.ToWire((await broker.Api.Groups.JoinAsync(join, cancellationToken)).OrRefuse());
     }
 
     public async ValueTask<Result<V1.GroupsHeartbeatResponse>> HeartbeatAsync(V1.GroupsHeartbeatRequest request, HttpContext http, CancellationToken cancellationToken)
     {
         IReadOnlyList<TopicPartition>? owned = request.Owned is null ? null : mapping.Existing(request.Owned.Partitions.Select(static one => (one.Topic, one.Partition)));
         HeartbeatRequest heartbeat = new(request.Group, request.Member, request.Epoch, owned) { MaxWait = TimeSpan.FromMilliseconds(request.WaitMs) };
-        Result<HeartbeatResult> assignment = await broker.Groups.HeartbeatAsync(heartbeat, cancellationToken);
+        Result<HeartbeatResult> assignment = await broker.Api.Groups.HeartbeatAsync(heartbeat, cancellationToken);
         return access.RefuseAfterWait(http, AccessActions.Consume, ResourceKind.Group, request.Group) is { } denied
             ? throw Refusal.Of(denied)
             : mapping.ToWire(assignment.OrRefuse());
@@ -52,7 +52,7 @@ internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing le
 
     public async ValueTask<Result<V1.GroupsLeaveResponse>> LeaveAsync(V1.GroupsLeaveRequest request, CancellationToken cancellationToken)
     {
-        (await broker.Groups.LeaveAsync(request.Group, request.Member, cancellationToken)).OrRefuse();
+        (await broker.Api.Groups.LeaveAsync(request.Group, request.Member, cancellationToken)).OrRefuse();
         return new V1.GroupsLeaveResponse();
     }
 
@@ -61,12 +61,12 @@ internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing le
         MemberIdentity? member = request.HasMember ? new MemberIdentity(request.Member, request.Epoch) : null;
         IReadOnlyList<CommittedPosition> positions = mapping.Positions(request.Offsets.Select(static one => (one.Topic, (string?)one.TopicId, one.Partition, one.Offset))).OrRefuse();
         ProducerIdentity? transaction = await transactions.EnterAsync(request.Transaction, cancellationToken);
-        (await broker.Groups.CommitAsync(new CommitRequest(request.Group, member, positions) { Transaction = transaction, Type = GroupMapping.FromWire(request.Type) }, cancellationToken)).OrRefuse();
+        (await broker.Api.Groups.CommitAsync(new CommitRequest(request.Group, member, positions) { Transaction = transaction, Type = GroupMapping.FromWire(request.Type) }, cancellationToken)).OrRefuse();
         return new V1.GroupsCommitResponse();
     }
 
     public async ValueTask<Result<V1.GroupsDescribeResponse>> DescribeAsync(V1.GroupsDescribeRequest request, CancellationToken cancellationToken) =>
-        mapping.ToWire((await broker.Groups.DescribeAsync(request.Group, cancellationToken)).OrRefuse());
+        mapping.ToWire((await broker.Api.Groups.DescribeAsync(request.Group, cancellationToken)).OrRefuse());
 
     public async ValueTask<Result<V1.GroupsDescribeMessageResponse>> DescribeMessageAsync(V1.GroupsDescribeMessageRequest request, CancellationToken cancellationToken)
     {
@@ -77,8 +77,8 @@ internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing le
 
         Offset offset = new(request.Offset);
         TopicPartition partition = mapping.Find(request.Topic, request.Partition).OrRefuse();
-        V1.GroupsDescribeMessageResponse answer = GroupMapping.ToWire((await broker.Groups.DescribeMessagesAsync(request.Group, partition, offset, offset.Next, cancellationToken)).OrRefuse(), offset);
-        if (answer.State == V1.GroupMessageState.Done && (await broker.Traces.FindSkipsAsync(partition, offset, cancellationToken)).FirstOrDefault(skip => skip.Group == request.Group) is { } reset)
+        V1.GroupsDescribeMessageResponse answer = GroupMapping.ToWire((await broker.Api.Groups.DescribeMessagesAsync(request.Group, partition, offset, offset.Next, cancellationToken)).OrRefuse(), offset);
+        if (answer.State == V1.GroupMessageState.Done && (await broker.Api.Traces.FindSkipsAsync(partition, offset, cancellationToken)).FirstOrDefault(skip => skip.Group == request.Group) is { } reset)
         {
             (answer.SkippedAtMs, answer.SkippedBy) = (reset.Time.Value, reset.By ?? string.Empty);
         }
@@ -110,7 +110,7 @@ internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing le
         ListAsync(NamePage.Of(request.Search, request.HasPageSize ? request.PageSize : null, request.PageToken).OrRefuse(), http, cancellationToken);
 
     public async ValueTask<Result<V1.GroupsListResponse>> ListAsync(NamePage page, HttpContext http, CancellationToken cancellationToken) =>
-        GroupMapping.ToWire(http, access, page, (await broker.Groups.ListAsync(cancellationToken)).OrRefuse());
+        GroupMapping.ToWire(http, access, page, (await broker.Api.Groups.ListAsync(cancellationToken)).OrRefuse());
 
     /// <summary>Authorizes a named topic or group first, so that the error does not reveal whether it exists.</summary>
     public async ValueTask<Result<V1.GroupsPriorityStatsResponse>> PriorityStatsAsync(
@@ -122,7 +122,7 @@ internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing le
             ?? (group is null ? null : access.Refuse(http, AccessActions.Describe, ResourceKind.Group, group));
         return denied is { } error
             ? error
-            : GroupMapping.ToWire((await broker.Groups.DescribeLanesAsync(topic, group, cancellationToken)).OrRefuse());
+            : GroupMapping.ToWire((await broker.Api.Groups.DescribeLanesAsync(topic, group, cancellationToken)).OrRefuse());
     }
 
     private static GroupOrder? OrderOf(V1.GroupOrder order) => order switch

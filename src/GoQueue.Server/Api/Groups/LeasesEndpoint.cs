@@ -18,7 +18,7 @@ internal sealed class LeasesEndpoint(RestContext rest, BrokerPorts broker)
     public async Task HandleAsync(HttpContext context)
     {
         string name = RestContext.GroupOf(context);
-        if (!(await broker.Groups.DescribeAsync(name, context.RequestAborted)).TryGet(out GroupDescription? group, out Error error))
+        if (!(await broker.Api.Groups.DescribeAsync(name, context.RequestAborted)).TryGet(out GroupDescription? group, out Error error))
         {
             await Problem.WriteAsync(context, error);
             return;
@@ -28,7 +28,7 @@ internal sealed class LeasesEndpoint(RestContext rest, BrokerPorts broker)
         List<LeaseAnswer> leases = [];
         foreach (GroupPartition partition in group.Partitions.Where(partition => partition.InFlight > 0 && rest.Access.Shows(context, ResourceKind.Topic, partition.Topic)))
         {
-            if (leases.Count < Most && (await broker.Groups.DescribeMessagesAsync(name, partition.Partition, Offset.Max(Offset.Zero, partition.Committed), partition.End, context.RequestAborted)).TryGet(out GroupMessages? messages, out _))
+            if (leases.Count < Most && (await broker.Api.Groups.DescribeMessagesAsync(name, partition.Partition, Offset.Max(Offset.Zero, partition.Committed), partition.End, context.RequestAborted)).TryGet(out GroupMessages? messages, out _))
             {
                 bool maySettle = mayConsume
                     && rest.Access.Decide(context.Caller(), AccessActions.Consume, ResourceKind.Topic, partition.Topic).IsAllowed;

@@ -70,7 +70,7 @@ internal sealed class MessageLeasing(BrokerPorts broker, AccessGate access, Quot
         for (int polls = 1; ; polls++)
         {
             TimeSpan left = request.MaxWait - time.GetElapsedTime(started);
-            Result<PollResult> polled = await broker.Groups.PollAsync(request with { MaxWait = left > TimeSpan.Zero ? left : TimeSpan.Zero }, callerGone);
+            Result<PollResult> polled = await broker.Api.Groups.PollAsync(request with { MaxWait = left > TimeSpan.Zero ? left : TimeSpan.Zero }, callerGone);
             if (!polled.TryGet(out PollResult? found, out _))
             {
                 return polled;
@@ -110,7 +110,7 @@ internal sealed class MessageLeasing(BrokerPorts broker, AccessGate access, Quot
         HttpContext http, SettleRequest request, CancellationToken cancellationToken) =>
         (MistakeOf(request) ?? Authorize(http, ref request)) is { } error
             ? new(error)
-            : broker.Groups.SettleAsync(request, cancellationToken);
+            : broker.Api.Groups.SettleAsync(request, cancellationToken);
 
     /// <summary>For a caller that did not get its answer: the messages go to somebody else at once, and it does not count as a failure.</summary>
     public async ValueTask GiveBackAsync(string group, PollResult polled)
@@ -119,7 +119,7 @@ internal sealed class MessageLeasing(BrokerPorts broker, AccessGate access, Quot
         if (receipts.Length > 0)
         {
             // What cannot be given back now comes back when its lease is over.
-            await broker.Groups.SettleAsync(new SettleRequest(group, Settlement.Extend, receipts, TimeSpan.Zero), CancellationToken.None);
+            await broker.Api.Groups.SettleAsync(new SettleRequest(group, Settlement.Extend, receipts, TimeSpan.Zero), CancellationToken.None);
         }
     }
 
@@ -177,7 +177,7 @@ internal sealed class MessageLeasing(BrokerPorts broker, AccessGate access, Quot
         }
 
         // What cannot be settled now is found expired again when its lease is over.
-        await broker.Groups.SettleAsync(new SettleRequest(group, Settlement.Expire, expired), CancellationToken.None);
+        await broker.Api.Groups.SettleAsync(new SettleRequest(group, Settlement.Expire, expired), CancellationToken.None);
         return new PollResult(living) { Received = polled.Received }; // owns the buffers instead
     }
 

@@ -15,7 +15,7 @@ internal sealed class ReliabilityEndpoint(RestContext rest, BrokerPorts broker)
 {
     public async Task HandleAsync(HttpContext context)
     {
-        if (!(await broker.Groups.ListAsync(context.RequestAborted)).TryGet(out IReadOnlyList<GroupSummary>? all, out Error error))
+        if (!(await broker.Api.Groups.ListAsync(context.RequestAborted)).TryGet(out IReadOnlyList<GroupSummary>? all, out Error error))
         {
             await Problem.WriteAsync(context, error);
             return;
@@ -24,7 +24,7 @@ internal sealed class ReliabilityEndpoint(RestContext rest, BrokerPorts broker)
         SortedDictionary<string, List<GroupReliability>> byTopic = new(StringComparer.Ordinal);
         foreach (GroupSummary summary in all.Where(group => rest.Access.Shows(context, ResourceKind.Group, group.Group)))
         {
-            if ((await broker.Groups.DescribeAsync(summary.Group, context.RequestAborted)).TryGet(out GroupDescription? group, out _)) // else it was deleted meanwhile
+            if ((await broker.Api.Groups.DescribeAsync(summary.Group, context.RequestAborted)).TryGet(out GroupDescription? group, out _)) // else it was deleted meanwhile
             {
                 foreach (IGrouping<string, GroupPartition> topic in group.Partitions.Where(partition => rest.Access.Shows(context, ResourceKind.Topic, partition.Topic)).GroupBy(static partition => partition.Topic))
                 {
@@ -54,7 +54,7 @@ internal sealed class ReliabilityEndpoint(RestContext rest, BrokerPorts broker)
 
     /// <summary>Letters that were not sent again; what cannot be reached now is not counted.</summary>
     private async Task<long> CountAsync(string letters, CancellationToken cancellationToken) =>
-        (await broker.Groups.DescribeAsync(letters, letters, cancellationToken)).TryGet(out IReadOnlyList<GroupPartition>? places, out _) ? places.Sum(static place => place.Lag) : 0;
+        (await broker.Api.Groups.DescribeAsync(letters, letters, cancellationToken)).TryGet(out IReadOnlyList<GroupPartition>? places, out _) ? places.Sum(static place => place.Lag) : 0;
 }
 
 /// <summary>Answer of GET /v1/reliability/stats.</summary>

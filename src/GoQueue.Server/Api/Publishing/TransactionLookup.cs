@@ -21,7 +21,7 @@ internal sealed class TransactionLookup(BrokerPorts broker)
         }
 
         TransactionReference transaction = ToReference(named);
-        (await broker.Transactions.CheckAsync(transaction, cancellationToken)).OrRefuse();
+        (await broker.Api.Transactions.CheckAsync(transaction, cancellationToken)).OrRefuse();
         return transaction.Producer;
     }
 

@@ -20,8 +20,8 @@ internal static class ScheduleDeletion
 
         Result<V1.Plan?> ran = await ActPlans.RunAsync(
             request,
-            async () => (await broker.Schedules.GetAsync(topic, request.Name, cancellationToken)).TryGet(out ScheduleDescription? schedule, out Error refused) ? (PlannedChange[])[new PlannedChange($"schedule {request.Name}", RuleOf(schedule.Rule), null)] : refused,
-            () => broker.Schedules.DeleteAsync(topic, request.Name, cancellationToken));
+            async () => (await broker.Api.Schedules.GetAsync(topic, request.Name, cancellationToken)).TryGet(out ScheduleDescription? schedule, out Error refused) ? (PlannedChange[])[new PlannedChange($"schedule {request.Name}", RuleOf(schedule.Rule), null)] : refused,
+            () => broker.Api.Schedules.DeleteAsync(topic, request.Name, cancellationToken));
         return ran.TryGet(out V1.Plan? plan, out Error error) ? new V1.SchedulesDeleteResponse { Plan = plan } : error;
     }
 

@@ -39,7 +39,7 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
         Result<ScheduleDescription> created = !rest.Topics.Describe(body.Topic).TryGet(out TopicImage? topic, out Error refused) || !RuleOf(body.Every, body.Cron, body.TimeZone, body.StartAt).TryGet(out ScheduleRule? rule, out refused)
             || !Prepare(body.Message, topic).TryGet(out (PartitionIndex? Partition, byte[] Batch) message, out refused)
             ? refused
-            : await broker.Schedules.By(context.Caller().Author).CreateAsync(topic, body.Name, rule with { IsLegacyCron = body.LegacyCron == true }, message.Partition, message.Batch, context.RequestAborted);
+            : await broker.Api.Schedules.By(context.Caller().Author).CreateAsync(topic, body.Name, rule with { IsLegacyCron = body.LegacyCron == true }, message.Partition, message.Batch, context.RequestAborted);
         if (created.IsOk)
         {
             context.Response.Headers.Location = $"/v1/schedules/{context.Shown(body.Topic)}/{body.Name}";
@@ -59,7 +59,7 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
         }
 
         TopicImage[] asked = only is null ? [.. rest.Topics.List().Where(topic => rest.Access.Decide(context.Caller(), AccessActions.Publish, ResourceKind.Topic, topic.Name).IsAllowed)] : [only];
-        if (!(await asked.AskAllAsync(broker.Schedules.ListAsync, context.RequestAborted)).TryGet(out (TopicImage Topic, ScheduleDescription[] Schedules)[]? found, out Error refused))
+        if (!(await asked.AskAllAsync(broker.Api.Schedules.ListAsync, context.RequestAborted)).TryGet(out (TopicImage Topic, ScheduleDescription[] Schedules)[]? found, out Error refused))
         {
             await Problem.WriteAsync(context, refused);
             return;
@@ -88,7 +88,7 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
         QueryReader query = new(context.Request.Query, NextParameters);
         int count = query.Number("count", DefaultRuns, 1, MaxRuns);
         await AnswerAsync(context, query.Error is { } wrong ? wrong
-            : (await FindAsync(context)).TryGet(out ScheduleDescription? schedule, out Error refused) ? broker.Schedules.Preview(schedule.Rule, schedule.NextRun, count)
+            : (await FindAsync(context)).TryGet(out ScheduleDescription? schedule, out Error refused) ? broker.Api.Schedules.Preview(schedule.Rule, schedule.NextRun, count)
             : refused);
     }
 
@@ -98,7 +98,7 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
         QueryReader query = new(context.Request.Query, PreviewParameters);
         int count = query.Number("count", DefaultRuns, 1, MaxRuns);
         return AnswerAsync(context, query.Error is { } wrong ? wrong
-            : RuleOf(query.Text("every"), query.Text("cron"), query.Text("timeZone"), query.Text("startAt")).TryGet(out ScheduleRule? rule, out Error refused) ? broker.Schedules.Preview(rule, null, count)
+            : RuleOf(query.Text("every"), query.Text("cron"), query.Text("timeZone"), query.Text("startAt")).TryGet(out ScheduleRule? rule, out Error refused) ? broker.Api.Schedules.Preview(rule, null, count)
             : refused);
     }
 
@@ -107,7 +107,7 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
     private static string NameOf(HttpContext context) => (string)context.Request.RouteValues["schedule"]!;
 
     private async Task<Result<ScheduleDescription>> FindAsync(HttpContext context) =>
-        rest.TopicOf(context).TryGet(out TopicImage? topic, out Error refused) ? await broker.Schedules.GetAsync(topic, NameOf(context), context.RequestAborted) : refused;
+        rest.TopicOf(context).TryGet(out TopicImage? topic, out Error refused) ? await broker.Api.Schedules.GetAsync(topic, NameOf(context), context.RequestAborted) : refused;
 
     private static Result<ScheduleRule> RuleOf(string? every, string? cron, string? timeZone, string? startAt)
     {

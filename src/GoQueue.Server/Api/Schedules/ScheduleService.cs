@@ -21,24 +21,24 @@ internal sealed class ScheduleService(BrokerPorts broker, TimeProvider time)
         PartitionIndex? partition = request.HasPartition ? PartitionLookup.Find(broker, request.Topic, request.Partition).OrRefuse().Partition.Partition : null;
         using RecordBatchBuilder builder = new();
         byte[] message = MessageConversion.Encode(builder, request.Message ?? new V1.Message(), topic, UnixMillis.From(time)).ToArray();
-        ScheduleDescription schedule = (await broker.Schedules.By(http.Caller().Author).CreateAsync(topic, request.Name, RuleOf(request.Rule), partition, message, cancellationToken)).OrRefuse();
+        ScheduleDescription schedule = (await broker.Api.Schedules.By(http.Caller().Author).CreateAsync(topic, request.Name, RuleOf(request.Rule), partition, message, cancellationToken)).OrRefuse();
         return new V1.SchedulesCreateResponse { Schedule = ToWire(topic, schedule) };
     }
 
     public async ValueTask<Result<V1.SchedulesListResponse>> ListAsync(V1.SchedulesListRequest request, CancellationToken cancellationToken)
     {
         TopicImage topic = broker.Describe(request.Topic).OrRefuse();
-        return new V1.SchedulesListResponse { Schedules = { (await broker.Schedules.ListAsync(topic, cancellationToken)).OrRefuse().Select(schedule => ToWire(topic, schedule)) } };
+        return new V1.SchedulesListResponse { Schedules = { (await broker.Api.Schedules.ListAsync(topic, cancellationToken)).OrRefuse().Select(schedule => ToWire(topic, schedule)) } };
     }
 
     public async ValueTask<Result<V1.SchedulesGetResponse>> GetAsync(V1.SchedulesGetRequest request, CancellationToken cancellationToken)
     {
         TopicImage topic = broker.Describe(request.Topic).OrRefuse();
-        ScheduleDescription schedule = (await broker.Schedules.GetAsync(topic, request.Name, cancellationToken)).OrRefuse();
+        ScheduleDescription schedule = (await broker.Api.Schedules.GetAsync(topic, request.Name, cancellationToken)).OrRefuse();
         return new V1.SchedulesGetResponse
         {
             Schedule = ToWire(topic, schedule),
-            RunsMs = { broker.Schedules.Preview(schedule.Rule, schedule.NextRun, RunsOf(request.MaxRuns, least: 0)).OrRefuse().Select(static run => run.Value) },
+            RunsMs = { broker.Api.Schedules.Preview(schedule.Rule, schedule.NextRun, RunsOf(request.MaxRuns, least: 0)).OrRefuse().Select(static run => run.Value) },
         };
     }
 
@@ -46,7 +46,7 @@ internal sealed class ScheduleService(BrokerPorts broker, TimeProvider time)
 
     public Result<V1.SchedulesPreviewResponse> Preview(V1.SchedulesPreviewRequest request) => new V1.SchedulesPreviewResponse
     {
-        RunsMs = { broker.Schedules.Preview(RuleOf(request.Rule), null, RunsOf(request.MaxRuns, least: 1)).OrRefuse().Select(static run => run.Value) },
+        RunsMs = { broker.Api.Schedules.Preview(RuleOf(request.Rule), null, RunsOf(request.MaxRuns, least: 1)).OrRefuse().Select(static run => run.Value) },
     };
 
     private static int RunsOf(int asked, int least) =>

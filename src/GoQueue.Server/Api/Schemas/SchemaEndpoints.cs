@@ -13,7 +13,7 @@ internal sealed class SchemaEndpoints(BrokerPorts broker, AccessGate access)
 {
     /// <summary>The text, or what <c>?format=serialized</c> stands for.</summary>
     public static Result<string> TextOf(BrokerPorts broker, HttpContext context, SchemaImage schema) =>
-        context.Request.Query["format"] == "serialized" ? broker.Schemas.Serialize(schema) : schema.Text;
+        context.Request.Query["format"] == "serialized" ? broker.Api.Schemas.Serialize(schema) : schema.Text;
 
     /// <summary>The schema as it is; JSON itself for those that are written in it.</summary>
     public static Task SendTextAsync(HttpContext context, string text)
@@ -30,7 +30,7 @@ internal sealed class SchemaEndpoints(BrokerPorts broker, AccessGate access)
 
     public async Task GetByGuidAsync(HttpContext context)
     {
-        Result<SchemaRegistry> registry = await broker.Schemas.ReadAsync(context.RequestAborted);
+        Result<SchemaRegistry> registry = await broker.Api.Schemas.ReadAsync(context.RequestAborted);
         SchemaImage? schema = null;
         bool isThere = registry.IsOk && Guid.TryParse((string?)context.Request.RouteValues["guid"], out Guid guid) && registry.Value.TryGetSchema(guid, out schema) && Shows(context, schema);
         await (isThere ? AnswerAsync(context, schema!) : RegistryReply.RefuseAsync(context, registry.IsOk ? new Error(ErrorCode.UnknownSchema, "no schema has this guid") : registry.Error));
@@ -55,7 +55,7 @@ internal sealed class SchemaEndpoints(BrokerPorts broker, AccessGate access)
     /// <summary>The versions of all subjects, or the latest of each.</summary>
     public async Task ListAsync(HttpContext context)
     {
-        if (!(await broker.Schemas.ReadAsync(context.RequestAborted)).TryGet(out SchemaRegistry? registry, out Error error))
+        if (!(await broker.Api.Schemas.ReadAsync(context.RequestAborted)).TryGet(out SchemaRegistry? registry, out Error error))
         {
             await RegistryReply.RefuseAsync(context, error);
             return;
@@ -98,7 +98,7 @@ internal sealed class SchemaEndpoints(BrokerPorts broker, AccessGate access)
     private async Task WithSchemaAsync(HttpContext context, Func<SchemaImage, Task> answer)
     {
         Result<SchemaImage> found = int.TryParse((string?)context.Request.RouteValues["id"], out int id)
-            ? await broker.Schemas.FindAsync(id, context.RequestAborted)
+            ? await broker.Api.Schemas.FindAsync(id, context.RequestAborted)
             : new Error(ErrorCode.UnknownSchema, "the id in the path is not a number");
         found = found.IsOk && !Shows(context, found.Value) ? new Error(ErrorCode.UnknownSchema, $"no schema has the id {id}") : found;
         await (found.IsOk ? answer(found.Value) : RegistryReply.RefuseAsync(context, found.Error));
@@ -110,7 +110,7 @@ internal sealed class SchemaEndpoints(BrokerPorts broker, AccessGate access)
     private Task WithPlacesAsync(HttpContext context, Func<IEnumerable<(SubjectImage Subject, SubjectVersion Version)>, Action<System.Text.Json.Utf8JsonWriter>> write) =>
         WithSchemaAsync(context, async schema =>
         {
-            Result<SchemaRegistry> registry = await broker.Schemas.ReadAsync(context.RequestAborted);
+            Result<SchemaRegistry> registry = await broker.Api.Schemas.ReadAsync(context.RequestAborted);
             bool includesDeleted = RegistryRequest.Flag(context, "deleted");
             await (registry.IsOk
                 ? RegistryReply.SendAsync(context, write(registry.Value.VersionsOf(schema.Id).Where(place => (includesDeleted || !place.Version.IsDeleted) && access.Shows(context, ResourceKind.Schema, place.Subject.Name))))

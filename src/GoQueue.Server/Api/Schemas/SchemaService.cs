@@ -17,13 +17,13 @@ internal sealed class SchemaService(BrokerPorts broker, ActPlans plans, AccessGa
     public async ValueTask<Result<V1.SchemasRegisterResponse>> RegisterAsync(V1.SchemasRegisterRequest request, CancellationToken cancellationToken)
     {
         SchemaDraft draft = DraftOf(request.Language, request.Text, request.References) with { Id = request.Id, Version = request.Version };
-        return new V1.SchemasRegisterResponse { Schema = ToWire((await broker.Schemas.RegisterAsync(request.Subject, draft, cancellationToken)).OrRefuse()) };
+        return new V1.SchemasRegisterResponse { Schema = ToWire((await broker.Api.Schemas.RegisterAsync(request.Subject, draft, cancellationToken)).OrRefuse()) };
     }
 
     public async ValueTask<Result<V1.SchemasCheckResponse>> CheckAsync(V1.SchemasCheckRequest request, CancellationToken cancellationToken)
     {
         SchemaDraft draft = DraftOf(request.Language, request.Text, request.References);
-        return new V1.SchemasCheckResponse { Problems = { (await broker.Schemas.CheckAsync(request.Subject, null, draft, cancellationToken)).OrRefuse() } };
+        return new V1.SchemasCheckResponse { Problems = { (await broker.Api.Schemas.CheckAsync(request.Subject, null, draft, cancellationToken)).OrRefuse() } };
     }
 
     public async ValueTask<Result<V1.SchemasGetResponse>> GetAsync(V1.SchemasGetRequest request, HttpContext http, CancellationToken cancellationToken)
@@ -35,8 +35,8 @@ internal sealed class SchemaService(BrokerPorts broker, ActPlans plans, AccessGa
         }
 
         V1.Schema schema = request.Id != 0
-            ? ToWire((await broker.Schemas.FindAsync(request.Id, cancellationToken)).OrRefuse())
-            : ToWire(Find((await broker.Schemas.ReadAsync(cancellationToken)).OrRefuse(), request.Subject, request.Version));
+            ? ToWire((await broker.Api.Schemas.FindAsync(request.Id, cancellationToken)).OrRefuse())
+            : ToWire(Find((await broker.Api.Schemas.ReadAsync(cancellationToken)).OrRefuse(), request.Subject, request.Version));
         if (request.Id != 0 && access.IsOn
             && !broker.Image.Schemas.VersionsOf(schema.Id).Any(one => access.Shows(http, ResourceKind.Schema, one.Subject.Name)))
         {
@@ -46,7 +46,7 @@ internal sealed class SchemaService(BrokerPorts broker, ActPlans plans, AccessGa
         V1.SchemasGetResponse answer = new() { Schema = schema };
         if (request.WithReferences && schema.References.Count > 0)
         {
-            AddReferences((await broker.Schemas.ReadAsync(cancellationToken)).OrRefuse(), schema, answer.References);
+            AddReferences((await broker.Api.Schemas.ReadAsync(cancellationToken)).OrRefuse(), schema, answer.References);
         }
 
         return answer;
@@ -54,7 +54,7 @@ internal sealed class SchemaService(BrokerPorts broker, ActPlans plans, AccessGa
 
     public async ValueTask<Result<V1.SchemasListResponse>> ListAsync(V1.SchemasListRequest request, HttpContext http, CancellationToken cancellationToken)
     {
-        SchemaRegistry registry = (await broker.Schemas.ReadAsync(cancellationToken)).OrRefuse();
+        SchemaRegistry registry = (await broker.Api.Schemas.ReadAsync(cancellationToken)).OrRefuse();
         string prefix = access.Enter(http, request.Prefix);
         return new V1.SchemasListResponse
         {

@@ -71,7 +71,7 @@ internal sealed class SchemaSettingEndpoints(RestContext rest, BrokerPorts broke
 
     private async Task GetAsync(HttpContext context, string name, int missing, Func<SchemaRegistry, SubjectImage?, string?> read)
     {
-        if (!(await broker.Schemas.ReadAsync(context.RequestAborted)).TryGet(out SchemaRegistry? registry, out Error error))
+        if (!(await broker.Api.Schemas.ReadAsync(context.RequestAborted)).TryGet(out SchemaRegistry? registry, out Error error))
         {
             await RegistryReply.RefuseAsync(context, error);
             return;
@@ -84,7 +84,7 @@ internal sealed class SchemaSettingEndpoints(RestContext rest, BrokerPorts broke
     /// <summary>Answers with what it was.</summary>
     private async Task ClearAsync(HttpContext context, string name, int missing, Func<SchemaRegistry, SubjectImage?, string?> read, Func<ISchemaRequests, ValueTask<Error>> clear)
     {
-        if (!(await broker.Schemas.ReadAsync(context.RequestAborted)).TryGet(out SchemaRegistry? registry, out Error error))
+        if (!(await broker.Api.Schemas.ReadAsync(context.RequestAborted)).TryGet(out SchemaRegistry? registry, out Error error))
         {
             await RegistryReply.RefuseAsync(context, error);
             return;

@@ -16,7 +16,7 @@ internal sealed class SubjectEndpoints(RestContext rest, BrokerPorts broker, Act
 {
     public async Task ListAsync(HttpContext context)
     {
-        if (!(await broker.Schemas.ReadAsync(context.RequestAborted)).TryGet(out SchemaRegistry? registry, out Error error))
+        if (!(await broker.Api.Schemas.ReadAsync(context.RequestAborted)).TryGet(out SchemaRegistry? registry, out Error error))
         {
             await RegistryReply.RefuseAsync(context, error);
             return;
@@ -37,7 +37,7 @@ internal sealed class SubjectEndpoints(RestContext rest, BrokerPorts broker, Act
     public async Task RegisterAsync(HttpContext context)
     {
         Result<SchemaDraft> draft = await RegistryRequest.ReadSchemaAsync(rest, context);
-        Result<RegisteredSchema> registered = draft.IsOk ? await broker.Schemas.RegisterAsync(RegistryRequest.SubjectOf(context), draft.Value, context.RequestAborted) : draft.Error;
+        Result<RegisteredSchema> registered = draft.IsOk ? await broker.Api.Schemas.RegisterAsync(RegistryRequest.SubjectOf(context), draft.Value, context.RequestAborted) : draft.Error;
         await AnswerAsync(context, registered);
     }
 
@@ -45,7 +45,7 @@ internal sealed class SubjectEndpoints(RestContext rest, BrokerPorts broker, Act
     {
         Result<SchemaDraft> draft = await RegistryRequest.ReadSchemaAsync(rest, context);
         Result<RegisteredSchema> found = draft.IsOk
-            ? await broker.Schemas.LookUpAsync(RegistryRequest.SubjectOf(context), draft.Value, RegistryRequest.Flag(context, "deleted"), context.RequestAborted)
+            ? await broker.Api.Schemas.LookUpAsync(RegistryRequest.SubjectOf(context), draft.Value, RegistryRequest.Flag(context, "deleted"), context.RequestAborted)
             : draft.Error;
         await AnswerAsync(context, found);
     }
@@ -66,7 +66,7 @@ internal sealed class SubjectEndpoints(RestContext rest, BrokerPorts broker, Act
     /// <summary>The ids of the schemas that build on this one.</summary>
     public Task ListUsersAsync(HttpContext context) => WithVersionAsync(context, async found =>
     {
-        Result<SchemaRegistry> registry = await broker.Schemas.ReadAsync(context.RequestAborted);
+        Result<SchemaRegistry> registry = await broker.Api.Schemas.ReadAsync(context.RequestAborted);
         await (registry.IsOk
             ? RegistryReply.SendAsync(context, json => SchemaJson.Write(json, registry.Value.ReferencesTo(found.Subject, found.Version.Version).Select(static schema => schema.Id)))
             : RegistryReply.RefuseAsync(context, registry.Error));
@@ -100,7 +100,7 @@ internal sealed class SubjectEndpoints(RestContext rest, BrokerPorts broker, Act
         }
 
         Result<SchemaDraft> draft = await RegistryRequest.ReadSchemaAsync(rest, context);
-        Result<IReadOnlyList<string>> reasons = draft.IsOk ? await broker.Schemas.CheckAsync(subject, version, draft.Value, context.RequestAborted) : draft.Error;
+        Result<IReadOnlyList<string>> reasons = draft.IsOk ? await broker.Api.Schemas.CheckAsync(subject, version, draft.Value, context.RequestAborted) : draft.Error;
         if (!reasons.IsOk)
         {
             await RegistryReply.RefuseAsync(context, reasons.Error);
@@ -152,7 +152,7 @@ internal sealed class SubjectEndpoints(RestContext rest, BrokerPorts broker, Act
     private async ValueTask<Result<SubjectImage>> FindAsync(HttpContext context, bool includesDeleted)
     {
         string name = RegistryRequest.SubjectOf(context);
-        return !(await broker.Schemas.ReadAsync(context.RequestAborted)).TryGet(out SchemaRegistry? registry, out Error error) ? error
+        return !(await broker.Api.Schemas.ReadAsync(context.RequestAborted)).TryGet(out SchemaRegistry? registry, out Error error) ? error
             : registry.TryGetSubject(name, out SubjectImage? subject) && (includesDeleted ? subject.Versions.Count > 0 : subject.IsLive) ? subject
             : new Error(ErrorCode.UnknownSubject, $"subject '{name}' does not exist");
     }
@@ -166,7 +166,7 @@ internal sealed class SubjectEndpoints(RestContext rest, BrokerPorts broker, Act
 
         int asked = RegistryRequest.VersionOf(context)!.Value;
         SubjectVersion version = (includesDeleted ? subject.Versions : subject.Live).LastOrDefault(known => asked == 0 || known.Version == asked);
-        return version.Version > 0 && (await broker.Schemas.FindAsync(version.SchemaId, context.RequestAborted)).TryGet(out SchemaImage? schema, out _)
+        return version.Version > 0 && (await broker.Api.Schemas.FindAsync(version.SchemaId, context.RequestAborted)).TryGet(out SchemaImage? schema, out _)
             ? new RegisteredSchema(subject.Name, version, schema)
             : new Error(ErrorCode.UnknownSchemaVersion, $"subject '{subject.Name}' has no version {asked}");
     }

@@ -130,7 +130,7 @@ internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, Topic
         }
 
         await (DeletedTopicMapping.FromWire(request).TryGet(out RestoreTopic? restore, out Error wrong)
-            ? AnswerAsync(context, await broker.DeletedTopics.RestoreAsync(restore, context.RequestAborted), StatusCodes.Status200OK)
+            ? AnswerAsync(context, await broker.Api.DeletedTopics.RestoreAsync(restore, context.RequestAborted), StatusCodes.Status200OK)
             : Problem.WriteAsync(context, wrong));
     }
 

@@ -20,7 +20,7 @@ internal sealed class TraceAdmin(BrokerPorts broker, AccessGate access)
                 "a trace id must be 32 lowercase hexadecimal digits, as in the second part of a traceparent");
         }
 
-        TraceAnswer found = await broker.Traces.GetAsync(request.TraceId, MaySee(http), cancellationToken);
+        TraceAnswer found = await broker.Api.Traces.GetAsync(request.TraceId, MaySee(http), cancellationToken);
         return new V1.TracesGetResponse { Messages = { found.Messages.Select(ToWire) }, SilentNodes = { found.Silent.Select(static node => node.Value) } };
     }
 
@@ -47,7 +47,7 @@ internal sealed class TraceAdmin(BrokerPorts broker, AccessGate access)
             return unknown;
         }
 
-        TraceAnswer found = await broker.Traces.SearchAsync(
+        TraceAnswer found = await broker.Api.Traces.SearchAsync(
             new TraceSearch
             {
                 MaySee = MaySee(http),
@@ -69,7 +69,7 @@ internal sealed class TraceAdmin(BrokerPorts broker, AccessGate access)
     {
         Nodes =
         {
-            (await broker.Traces.DescribeAsync(cancellationToken)).Select(static node => new V1.NodeTraces
+            (await broker.Api.Traces.DescribeAsync(cancellationToken)).Select(static node => new V1.NodeTraces
             {
                 Node = node.Node.Value,
                 IsKnown = node.IsKnown,

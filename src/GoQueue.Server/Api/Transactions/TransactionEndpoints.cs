@@ -60,7 +60,7 @@ internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker,
         }
 
         MemberIdentity? member = body.Member is { } id ? new MemberIdentity(id, body.MemberEpoch!.Value) : null;
-        error = await broker.Groups.CommitAsync(new CommitRequest(body.Group, member, positions) { Transaction = body.ToReference().Producer }, context.RequestAborted);
+        error = await broker.Api.Groups.CommitAsync(new CommitRequest(body.Group, member, positions) { Transaction = body.ToReference().Producer }, context.RequestAborted);
         await JsonReply.AnswerAsync(context, error.Code == ErrorCode.None ? new V1.GroupsCommitResponse() : error, static (V1.GroupsCommitResponse done) => done);
     }
 
@@ -135,7 +135,7 @@ internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker,
     /// <summary>False: the problem is answered already.</summary>
     private async ValueTask<bool> EnterAsync(HttpContext context, TransactionBody body)
     {
-        Error refused = await broker.Transactions.CheckAsync(body.ToReference(), context.RequestAborted);
+        Error refused = await broker.Api.Transactions.CheckAsync(body.ToReference(), context.RequestAborted);
         if (refused.Code != ErrorCode.None)
         {
             await Problem.WriteAsync(context, refused);

@@ -28,7 +28,7 @@ internal sealed class TransactionMapping(BrokerPorts broker, AccessGate access, 
         if (denied is { Code: ErrorCode.MetadataUnavailable })
         {
             // The id is newer than this node's metadata. Catch up, then authorize again.
-            if (!(await broker.Transactions.ListAsync(cancellationToken)).TryGet(out _, out Error unavailable))
+            if (!(await broker.Api.Transactions.ListAsync(cancellationToken)).TryGet(out _, out Error unavailable))
             {
                 return unavailable;
             }
@@ -38,7 +38,7 @@ internal sealed class TransactionMapping(BrokerPorts broker, AccessGate access, 
 
         return denied switch
         {
-            null => await broker.Transactions.HeartbeatAsync(producer, cancellationToken),
+            null => await broker.Api.Transactions.HeartbeatAsync(producer, cancellationToken),
             { Code: ErrorCode.MetadataUnavailable } => new Error(ErrorCode.UnknownProducer, $"producer id {producer.Id} was never issued"),
             { } error => error,
         };
@@ -72,7 +72,7 @@ internal sealed class TransactionMapping(BrokerPorts broker, AccessGate access, 
     {
         if (request.HasEpoch)
         {
-            if (!(await broker.Transactions.ListAsync(cancellationToken)).TryGet(out TransactionRegistry? known, out Error unsure))
+            if (!(await broker.Api.Transactions.ListAsync(cancellationToken)).TryGet(out TransactionRegistry? known, out Error unsure))
             {
                 return unsure;
             }
@@ -85,13 +85,13 @@ internal sealed class TransactionMapping(BrokerPorts broker, AccessGate access, 
             }
         }
 
-        Result<V1.Plan?> ran = await ActPlans.RunAsync(request, () => LookAsync(request.TransactionalId, cancellationToken), async () => (await broker.Transactions.CancelAsync(request.TransactionalId, cancellationToken)).Error);
+        Result<V1.Plan?> ran = await ActPlans.RunAsync(request, () => LookAsync(request.TransactionalId, cancellationToken), async () => (await broker.Api.Transactions.CancelAsync(request.TransactionalId, cancellationToken)).Error);
         return ran.TryGet(out V1.Plan? plan, out Error error) ? new V1.TransactionsCancelResponse { Plan = plan } : error;
     }
 
     private async ValueTask<Result<IReadOnlyList<PlannedChange>>> LookAsync(string transactionalId, CancellationToken cancellationToken)
     {
-        if (!(await broker.Transactions.ListAsync(cancellationToken)).TryGet(out TransactionRegistry? all, out Error unsure))
+        if (!(await broker.Api.Transactions.ListAsync(cancellationToken)).TryGet(out TransactionRegistry? all, out Error unsure))
         {
             return unsure;
         }
@@ -109,7 +109,7 @@ internal sealed class TransactionMapping(BrokerPorts broker, AccessGate access, 
     /// <summary>With what the leaders of its partitions say of their readers. Codes: UnknownTransaction, MetadataUnavailable.</summary>
     public async ValueTask<Result<V1.TransactionsDescribeResponse>> DescribeAsync(string transactionalId, CancellationToken cancellationToken)
     {
-        if (!(await broker.Transactions.ListAsync(cancellationToken)).TryGet(out TransactionRegistry? all, out Error error))
+        if (!(await broker.Api.Transactions.ListAsync(cancellationToken)).TryGet(out TransactionRegistry? all, out Error error))
         {
             return error;
         }

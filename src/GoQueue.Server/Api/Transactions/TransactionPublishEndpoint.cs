@@ -42,7 +42,7 @@ internal sealed class TransactionPublishEndpoint(RestContext rest, BrokerPorts b
         }
 
         using SharedBuffer batch = message.Batch;
-        error = await broker.Transactions.CheckAsync(message.Transaction, context.RequestAborted);
+        error = await broker.Api.Transactions.CheckAsync(message.Transaction, context.RequestAborted);
         if (error.Code != ErrorCode.None)
         {
             await Problem.WriteAsync(context, error);
@@ -50,7 +50,7 @@ internal sealed class TransactionPublishEndpoint(RestContext rest, BrokerPorts b
         }
 
         PublishReceipt receipt = message.DeliverAt is { } deliverAt
-            ? await broker.Delayed.In(message.Transaction.Producer).By(context.Caller()).ScheduleAsync(message.Partition, [new DelayedMessage(deliverAt, batch.Memory)])
+            ? await broker.Api.Delayed.In(message.Transaction.Producer).By(context.Caller()).ScheduleAsync(message.Partition, [new DelayedMessage(deliverAt, batch.Memory)])
             : await rest.PublishAsync(new PublishRequest(message.Partition, batch.Retain(), Acks.All) { KnownPartitions = message.KnownPartitions });
         await (receipt.IsOk
             ? PublishEndpoint.AnswerAsync(context, message.Topic, message.Partition.Partition.Value, receipt, Acks.All, message.DeliverAt)
@@ -86,7 +86,7 @@ internal sealed class TransactionPublishEndpoint(RestContext rest, BrokerPorts b
 
             UnixMillis now = rest.Now;
             TopicPartition partition = new(topic.Id, new PartitionIndex(spread.Choose(topic, message, body, scratch.Parser.Arena)));
-            UnixMillis? deliverAt = message.IsDelayed ? message.DeliverAt(broker.Delayed.Now) : null;
+            UnixMillis? deliverAt = message.IsDelayed ? message.DeliverAt(broker.Api.Delayed.Now) : null;
             scratch.Builder.Reset(lane: message.Lane, isTransactional: deliverAt is null);
             if (!MessageAppender.TryAppend(scratch.Builder, message, scratch.Parser, body, now, topic.Settings.MaxMessageBytes))
             {

@@ -27,7 +27,7 @@ internal sealed class TransactionService(BrokerPorts broker, TransactionMapping 
     /// <param name="isOpened">False defers opening the transaction until its first write.</param>
     public ValueTask<Result<TransactionImage>> BeginAsync(
         string transactionalId, TimeSpan? timeout, bool isOpened, HttpContext http, CancellationToken cancellationToken) =>
-        broker.Transactions.BeginAsync(
+        broker.Api.Transactions.BeginAsync(
             new BeginRequest(transactionalId, timeout, GroupMapping.HostOf(http)) { IsOpened = isOpened, Creator = http.Caller().Creator },
             cancellationToken);
 
@@ -40,7 +40,7 @@ internal sealed class TransactionService(BrokerPorts broker, TransactionMapping 
     public async ValueTask<Result<V1.TransactionsAddPartitionsResponse>> AddPartitionsAsync(V1.TransactionsAddPartitionsRequest request, CancellationToken cancellationToken)
     {
         TopicPartition[] named = [.. request.Partitions.Select(one => partitions.Find(one.Topic, one.Partition).OrRefuse())];
-        (await broker.Transactions.RegisterAsync(TransactionLookup.ToReference(request.Transaction), named, cancellationToken)).OrRefuse();
+        (await broker.Api.Transactions.RegisterAsync(TransactionLookup.ToReference(request.Transaction), named, cancellationToken)).OrRefuse();
         return new V1.TransactionsAddPartitionsResponse();
     }
 
@@ -51,7 +51,7 @@ internal sealed class TransactionService(BrokerPorts broker, TransactionMapping 
     }
 
     public async ValueTask<Result<V1.TransactionsListResponse>> ListAsync(V1.TransactionsListRequest request, CancellationToken cancellationToken) =>
-        mapping.ToWire((await broker.Transactions.ListAsync(cancellationToken)).OrRefuse());
+        mapping.ToWire((await broker.Api.Transactions.ListAsync(cancellationToken)).OrRefuse());
 
     public async ValueTask<Result<V1.TransactionsDescribeResponse>> DescribeAsync(V1.TransactionsDescribeRequest request, CancellationToken cancellationToken) =>
         (await mapping.DescribeAsync(request.TransactionalId, cancellationToken)).OrRefuse();
@@ -59,10 +59,10 @@ internal sealed class TransactionService(BrokerPorts broker, TransactionMapping 
     public ValueTask<Result<V1.TransactionsCancelResponse>> CancelAsync(V1.TransactionsCancelRequest request, CancellationToken cancellationToken) => mapping.CancelAsync(request, cancellationToken);
 
     public async ValueTask<Result<V1.TransactionsGetStatsResponse>> GetStatsAsync(V1.TransactionsGetStatsRequest request, CancellationToken cancellationToken) =>
-        mapping.ToStats((await broker.Transactions.ListAsync(cancellationToken)).OrRefuse());
+        mapping.ToStats((await broker.Api.Transactions.ListAsync(cancellationToken)).OrRefuse());
 
     public async Task<V1.Transaction> EndAsync(TransactionReference transaction, bool isCommit, CancellationToken cancellationToken) =>
-        TransactionMapping.ToWire(transaction.TransactionalId, (await broker.Transactions.EndAsync(transaction, isCommit, cancellationToken)).OrRefuse());
+        TransactionMapping.ToWire(transaction.TransactionalId, (await broker.Api.Transactions.EndAsync(transaction, isCommit, cancellationToken)).OrRefuse());
 
     private static V1.TransactionsBeginResponse ToWire(TransactionImage begun) => new()
     {

@@ -41,7 +41,7 @@ internal sealed class KafkaPorts(BrokerPorts broker, NodeState node, ServerOptio
             // What the partitions take is known all the same.
         }
 
-        return new NodeStorage(Path.GetFullPath(options.DataDirectory), size, free, broker.IfOpen?.Held?.Invoke() ?? []);
+        return new NodeStorage(Path.GetFullPath(options.DataDirectory), size, free, broker.IfOpen?.Held() ?? []);
     }
 
     public ITopicRequests Topics => broker;
@@ -50,9 +50,9 @@ internal sealed class KafkaPorts(BrokerPorts broker, NodeState node, ServerOptio
 
     public IProducerRequests Producers => broker;
 
-    public IGroupRequests Groups => broker.Groups;
+    public IGroupRequests Groups => broker.Api.Groups;
 
-    public ITransactionRequests Transactions => broker.Transactions;
+    public ITransactionRequests Transactions => broker.Api.Transactions;
 
     public Endpoint? AddressOf(BrokerImage one) => one.Endpoints.Kafka;
 }

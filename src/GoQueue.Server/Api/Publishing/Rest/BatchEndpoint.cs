@@ -62,7 +62,7 @@ internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, Keyles
         PublishScratch scratch = scratches.Get();
         try
         {
-            return assembly.Read(body, scratch.Parser, rest.Now, broker.Delayed.Now);
+            return assembly.Read(body, scratch.Parser, rest.Now, broker.Api.Delayed.Now);
         }
         finally
         {
@@ -82,7 +82,7 @@ internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, Keyles
             TopicPartition partition = new(topic.Id, new PartitionIndex(assembly.Batches[i].Partition));
             if (assembly.Batches[i].Delayed is { } delayed)
             {
-                publishing[i] = ScheduleAsync(broker.Delayed.By(context.Caller()), topic, partition, delayed, isByKey: assembly.Batches[i].KnownPartitions > 0);
+                publishing[i] = ScheduleAsync(broker.Api.Delayed.By(context.Caller()), topic, partition, delayed, isByKey: assembly.Batches[i].KnownPartitions > 0);
                 continue;
             }
 

@@ -46,7 +46,7 @@ internal sealed class PublishEndpoint(RestContext rest, BrokerPorts broker, Keyl
 
         TopicPartition partition = new(topic.Id, new PartitionIndex(message.Partition));
         PublishReceipt receipt = message.DeliverAt is { } deliverAt
-            ? await ScheduleAsync(broker.Delayed.By(context.Caller()), topic, message, deliverAt)
+            ? await ScheduleAsync(broker.Api.Delayed.By(context.Caller()), topic, message, deliverAt)
             : await rest.PublishAsync(new PublishRequest(partition, message.Batch, publish.Acks) { KnownPartitions = message.KnownPartitions });
         if (!receipt.IsOk)
         {
@@ -102,7 +102,7 @@ internal sealed class PublishEndpoint(RestContext rest, BrokerPorts broker, Keyl
 
             scratch.Builder.Reset(lane: message.Lane);
             UnixMillis now = rest.Now;
-            UnixMillis? deliverAt = message.IsDelayed ? message.DeliverAt(broker.Delayed.Now) : null;
+            UnixMillis? deliverAt = message.IsDelayed ? message.DeliverAt(broker.Api.Delayed.Now) : null;
             IdHash delayedId = deliverAt is null ? IdHash.None : DelayedIds.Of(message, body, scratch.Parser.Arena, topic, publish.Producer, 0);
             return MessageAppender.TryAppend(scratch.Builder, message, scratch.Parser, body, now, topic.Settings.MaxMessageBytes)
                 ? new PreparedMessage(partition, publish.Producer is { } producer && deliverAt is null ? scratch.Builder.Build(producer.Id, producer.Epoch, 0) : scratch.Builder.Build(), deliverAt, delayedId, knownPartitions)
