@@ -16,10 +16,20 @@ internal static class InstantText
     private const long LastMillis = 253_402_300_799_999;
 
     /// <exception cref="CommandFailure">The text is not a valid time.</exception>
-    public static DateTimeOffset Read(Session session, string text) =>
-        Parse(text, session.Environment.Time.GetUtcNow(), out long millis) is { } problem
-            ? throw CommandFailure.Usage($"'{text}' is not a valid time: it {problem}", $"use {Expected}")
-            : DateTimeOffset.FromUnixTimeMilliseconds(millis);
+    public static DateTimeOffset Read(Session session, string text)
+    {
+        if (Parse(text, session.Environment.Time.GetUtcNow(), out long millis) is { } problem)
+        {
+            throw CommandFailure.Usage($"'{text}' is not a valid time: it {problem}", $"use {Expected}");
+        }
+
+        if (TimeParser.LacksZone(text))
+        {
+            session.Notices.Say($"'{text}' has no time zone and is read as UTC; append an offset such as +01:00 for another zone");
+        }
+
+        return DateTimeOffset.FromUnixTimeMilliseconds(millis);
+    }
 
     /// <summary>Extends <see cref="TimeParser.Parse"/> with relative times. Returns the problem, or null on success.</summary>
     public static string? Parse(string text, DateTimeOffset now, out long unixMillis)

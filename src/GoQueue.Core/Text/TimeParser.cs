@@ -4,7 +4,7 @@ using System.Globalization;
 namespace GoQueue.Core.Text;
 
 /// <summary>
-/// Parses points in time for every interface: Unix milliseconds, a date and time with a zone, or a date, which means midnight UTC.
+/// Parses points in time for every interface: Unix milliseconds, a date and time, or a date. The default zone is UTC.
 /// A problem is returned as a phrase that follows the name of the field, such as "is after the year 9999".
 /// </summary>
 public static class TimeParser
@@ -12,8 +12,6 @@ public static class TimeParser
     private const string Unreadable =
         "is not a time such as 1769860800000 (milliseconds since 1970) or an instant such as 2026-01-31T12:00:00Z";
     private const string TooLate = "is after the year 9999; a number must be Unix milliseconds (13 digits)";
-    private const string NoZone =
-        "has no time zone, and a time without a zone is ambiguous; append Z for UTC, or an offset such as +01:00";
 
     private const int MaxLength = 100;
     private const long MaxMillis = 253_402_300_799_999;
@@ -50,6 +48,10 @@ public static class TimeParser
         time = new UnixMillis(millis);
         return millis < 0 ? "is before the year 1970" : millis > MaxMillis ? TooLate : null;
     }
+
+    /// <summary>Returns true if a valid time has a time of day but no zone.</summary>
+    public static bool LacksZone(ReadOnlySpan<char> text) =>
+        text.IndexOf(':') is >= 0 and int colon && !text[colon..].TrimEnd().ContainsAnyExcept(ClockCharacters);
 
     /// <summary>Returns the problem if a number is evidently something other than Unix milliseconds, or null otherwise.</summary>
     public static string? CheckMillis(long millis)
@@ -96,12 +98,7 @@ public static class TimeParser
             return Unreadable;
         }
 
-        if (zoneStart < 0)
-        {
-            return NoZone;
-        }
-
-        if (!TryParseOffset(text[zoneStart..].TrimStart(), out TimeSpan offset))
+        if (!TryParseOffset(zoneStart < 0 ? [] : text[zoneStart..].TrimStart(), out TimeSpan offset))
         {
             return "does not end with a valid time zone; use Z for UTC, or an offset such as +01:00 (in a URL, write + as %2B)";
         }

@@ -27,14 +27,15 @@ public sealed class DelayedTests(RunningBroker broker) : IClassFixture<RunningBr
     }
 
     [Fact]
-    public async Task A_time_without_a_zone_is_refused_and_a_leap_second_is_the_one_behind_it()
+    public async Task A_time_without_a_zone_is_utc_with_a_notice_and_a_leap_second_is_the_following_second()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");
         foreach (string[] command in new string[][] { ["produce", topic, "-m", "x", "--deliver-at", "2099-01-01T09:00:00"], ["schedule", "create", topic, "s", "--every", "1h", "-m", "x", "--start-at", "2099-01-01 9:00"] })
         {
-            CommandOutcome refused = await broker.RunAsync(command);
-            Assert.Equal(2, refused.Code);
-            Assert.Contains("has no time zone", refused.Error, StringComparison.Ordinal);
+            CommandOutcome outcome = await broker.RunAsync(command);
+            Assert.Equal(0, outcome.Code);
+            Assert.Contains("is read as UTC", outcome.Error, StringComparison.Ordinal);
+            Assert.Contains("2099-01-01T09:00:00.000Z", outcome.Text + outcome.Error, StringComparison.Ordinal);
         }
 
         Assert.Equal(0, (await broker.RunAsync("produce", topic, "-m", "x", "--deliver-at", "2098-12-31T23:59:60Z")).Code);

@@ -17,6 +17,7 @@ public sealed class TimeParserTests
     [InlineData("31.1.2026 12:00 UTC", Noon)]
     [InlineData("Sat, 31 Jan 2026 12:00:00 GMT", Noon)]
     [InlineData("2026-01-31T11:59:60Z", Noon)]
+    [InlineData("2026-01-31T12:00:00", Noon)]
     [InlineData("2026-01-31", Noon - 43_200_000)]
     public void Parses_a_time(string text, long millis)
     {
@@ -32,7 +33,6 @@ public sealed class TimeParserTests
     [InlineData("20400131120000", "without dashes")]
     [InlineData("2040", "1970-01-01")]
     [InlineData("1769860800000000", "year 9999")]
-    [InlineData("2026-01-31T12:00:00", "no time zone")]
     [InlineData("2026-01-31T12:00:00 01:00", "%2B")]
     [InlineData("2026-01-31 1:00 PM", "valid time zone")]
     [InlineData("1969-12-31T23:59:59Z", "before the year 1970")]

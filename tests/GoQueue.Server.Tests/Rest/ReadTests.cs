@@ -188,7 +188,7 @@ public sealed class ReadTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     [InlineData("?waitMs=-1")]
     [InlineData("?maxBytes=0")]
     [InlineData("?fromTime=yesterday")]
-    [InlineData("?fromTime=2026-01-01T12:00:00")]
+    [InlineData("?fromTime=20260101")]
     [InlineData("?fromTime=1769860800")]
     [InlineData("?ofset=1")]
     [InlineData("?offset=1&offset=2")]

@@ -15,7 +15,9 @@ internal static class DeliveryTimes
     public static readonly UnixMillis Latest = new(DateTimeOffset.MaxValue.ToUnixTimeMilliseconds());
 
     /// <summary>What is wrong with a time that a message is to be delivered at, or null. Without a zone it could be hours away from what was meant. A leap second is the second behind it.</summary>
-    public static string? WhyNotInstant(string text, out UnixMillis time) => TimeParser.Parse(text, out time);
+    public static string? WhyNotInstant(string text, out UnixMillis time) =>
+        TimeParser.Parse(text, out time)
+        ?? (TimeParser.LacksZone(text) ? "is a time without a zone; append Z for UTC, or an offset such as +01:00" : null);
 
     /// <summary>The reader stands on the name of one of the three.</summary>
     public static void Read(ref Utf8JsonReader reader, ref ParsedMessage message)
