@@ -15,7 +15,7 @@ internal sealed class InSyncProposals(NodeId self, ReplicationOptions options, B
     private readonly Lock gate = new();
     private readonly Queue<PartitionLoop> waiting = new();
     private readonly HashSet<TopicPartition> queued = [];
-    private readonly List<Task> underWay = [];
+    private readonly QueueWorkers underWay = new(MaxUnderWay);
     private readonly CancellationTokenSource stopping = new();
     private bool isStopped;
 
@@ -30,11 +30,7 @@ internal sealed class InSyncProposals(NodeId self, ReplicationOptions options, B
             }
 
             waiting.Enqueue(loop);
-            underWay.RemoveAll(task => task.IsCompleted);
-            if (underWay.Count < MaxUnderWay)
-            {
-                underWay.Add(WorkAsync());
-            }
+            underWay.StartIfBelowLimit(WorkAsync);
         }
     }
 
@@ -45,7 +41,7 @@ internal sealed class InSyncProposals(NodeId self, ReplicationOptions options, B
         {
             isStopped = true;
             waiting.Clear();
-            all = [.. underWay];
+            all = underWay.ListTasks();
         }
 
         stopping.Cancel();
@@ -53,10 +49,10 @@ internal sealed class InSyncProposals(NodeId self, ReplicationOptions options, B
         stopping.Dispose();
     }
 
-    private async Task WorkAsync()
+    private async Task WorkAsync(QueueWorkers.Worker worker)
     {
         await Task.Yield(); // never on the caller's stack: it may hold a turn
-        while (Next() is { } loop)
+        while (Next(worker) is { } loop)
         {
             if (loop.Cell.TakeProposal() is { } proposal)
             {
@@ -65,12 +61,13 @@ internal sealed class InSyncProposals(NodeId self, ReplicationOptions options, B
         }
     }
 
-    private PartitionLoop? Next()
+    private PartitionLoop? Next(QueueWorkers.Worker worker)
     {
         lock (gate)
         {
             if (!waiting.TryDequeue(out PartitionLoop? loop))
             {
+                worker.IsExiting = true;
                 return null;
             }
 

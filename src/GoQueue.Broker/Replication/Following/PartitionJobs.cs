@@ -12,7 +12,7 @@ internal sealed class PartitionJobs(int maxUnderWay, Func<PartitionLoop, Cancell
     private readonly Queue<PartitionLoop> waiting = new();
     private readonly Dictionary<TopicPartition, PartitionLoop?> known = []; // waiting or worked on; with a loop: asked for again while worked on
     private readonly HashSet<TopicPartition> working = [];
-    private readonly List<Task> underWay = [];
+    private readonly QueueWorkers underWay = new(maxUnderWay);
     private readonly CancellationTokenSource stopping = new();
 
     /// <summary>
@@ -35,11 +35,7 @@ internal sealed class PartitionJobs(int maxUnderWay, Func<PartitionLoop, Cancell
             }
 
             Enqueue(loop);
-            underWay.RemoveAll(task => task.IsCompleted);
-            if (underWay.Count < maxUnderWay)
-            {
-                underWay.Add(WorkAsync());
-            }
+            underWay.StartIfBelowLimit(WorkAsync);
         }
     }
 
@@ -50,17 +46,17 @@ internal sealed class PartitionJobs(int maxUnderWay, Func<PartitionLoop, Cancell
         {
             stopping.Cancel();
             waiting.Clear();
-            all = [.. underWay];
+            all = underWay.ListTasks();
         }
 
         await Core.Scheduling.TaskWaiting.AllAsync(all);
         stopping.Dispose();
     }
 
-    private async Task WorkAsync()
+    private async Task WorkAsync(QueueWorkers.Worker worker)
     {
         await Task.Yield(); // never on the caller's stack: it is a turn
-        while (Next() is { } loop)
+        while (Next(worker) is { } loop)
         {
             try
             {
@@ -73,12 +69,13 @@ internal sealed class PartitionJobs(int maxUnderWay, Func<PartitionLoop, Cancell
         }
     }
 
-    private PartitionLoop? Next()
+    private PartitionLoop? Next(QueueWorkers.Worker worker)
     {
         lock (gate)
         {
             if (!waiting.TryDequeue(out PartitionLoop? loop))
             {
+                worker.IsExiting = true;
                 return null;
             }
 
