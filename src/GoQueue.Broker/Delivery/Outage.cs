@@ -15,7 +15,7 @@ internal sealed class Outage
     public static readonly Error Refusal = new(ErrorCode.Overloaded,
         "every delivery is failing: dead-lettering is suspended until a message is acknowledged");
 
-    private int ended;
+    private long ended;
 
     /// <summary>Something was acknowledged.</summary>
     public void Worked() => Volatile.Write(ref ended, 0);
