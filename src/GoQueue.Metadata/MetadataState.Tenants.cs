@@ -9,6 +9,16 @@ namespace GoQueue.Metadata;
 /// <summary>Tenants come and go.</summary>
 public sealed partial class MetadataState
 {
+    /// <summary>False when applying the log, because a command does not record whether a broker or a client requested it.</summary>
+    private bool LimitsDeadLetterTopics { get; init; }
+
+    /// <summary>Returns the quota error that a command would cause if dead-letter topics were not exempt, or null.</summary>
+    public static Error? CheckQuotasWithoutExemption(MetadataImage image, MetadataCommand command)
+    {
+        Error? error = new MetadataState(image) { LimitsDeadLetterTopics = true }.Apply(command, image.Version).Error;
+        return error is { Code: ErrorCode.QuotaExceeded } ? error : null;
+    }
+
     private MetadataOutcome AlterTenant(TenantChange change, long version) => change switch
     {
         TenantChange.Create create => CreateTenant(create, version),
@@ -78,7 +88,7 @@ public sealed partial class MetadataState
     /// <summary>When somebody for whom the topic counts would have more than his quota says. A quota below what there is takes nothing away.</summary>
     private Error? RefuseTopics(string topic, Creator creator, int topics, int partitions)
     {
-        if (Image.Quotas.Count == 0 || DeadLetterTopic.IsOne(topic)) // which the broker makes, so that nothing is lost
+        if (Image.Quotas.Count == 0 || (DeadLetterTopic.IsOne(topic) && !LimitsDeadLetterTopics))
         {
             return null;
         }

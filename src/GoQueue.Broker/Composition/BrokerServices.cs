@@ -37,7 +37,8 @@ internal sealed class BrokerServices
         this.partitions = partitions;
         this.traces = traces;
 
-        TopicRequests topics = new(options, environment, metadata, partitions);
+        DeadLetterTopicQuotas topicQuotas = new(environment);
+        TopicRequests topics = new(options, environment, metadata, partitions, topicQuotas);
         Leader = new LeaderServices(options, environment, metadata, partitions, topics);
         (Membership, GroupRequests groups) = StartGroups();
         (Redrives, RedriveRequests redrives) = CreateRedrives(topics, groups);
@@ -56,7 +57,7 @@ internal sealed class BrokerServices
             Transactions = Leader.Coordinator,
             Quotas = Quotas,
             Schemas = new SchemaRequests(environment, metadata, Leader.Documents),
-            Acts = CreatePlanner(),
+            Acts = CreatePlanner(topicQuotas),
             CatchUps = new CatchUpRequests(options.Node, partitions, metadata, environment.Peers),
             Traces = new TraceRequests(new TraceNodes(options.Node, traces, metadata, environment.Peers), metadata),
             Metadata = metadata,
@@ -116,12 +117,12 @@ internal sealed class BrokerServices
     private ClusterQuotas CreateQuotas() =>
         new(options.Node, metadata, environment.Peers, SessionTime, partitions, Leader.OverQuota, environment.Metrics.Quotas);
 
-    private PlannedActs? CreatePlanner() => environment.Quorum is { } quorum
+    private PlannedActs? CreatePlanner(DeadLetterTopicQuotas topicQuotas) => environment.Quorum is { } quorum
         ? new PlannedActs(metadata, quorum, environment.CatchUpAsync, (log, members) => new ActPorts(
             log.Image,
             new ClusterRequests(options.Node, log, members),
             new SchemaRequests(environment, log, Leader.Documents),
-            new TopicRequests(options, environment, log, log is TrialLog ? null : partitions)))
+            new TopicRequests(options, environment, log, log is TrialLog ? null : partitions, topicQuotas)))
         : null;
 
     private HeldPartition[] ListReplicas() =>

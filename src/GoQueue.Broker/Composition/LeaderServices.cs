@@ -35,7 +35,8 @@ internal sealed class LeaderServices
         ScheduleTable schedules = new(corrected, Due, schemas, OverQuota);
         schedules.AddOperations(Operations);
 
-        Transactions = new TransactionTable(Coordinator, environment, Deliveries, schedules, replica);
+        TransactionStorageQuota quota = new(OverQuota, Coordinator, environment);
+        Transactions = new TransactionTable(Coordinator, environment, Deliveries, schedules, replica, quota);
         Transactions.AddOperations(Operations);
 
         PartitionRequests.AddOperations(Operations);

@@ -13,12 +13,14 @@ namespace GoQueue.Broker.Delivery;
 /// </summary>
 internal sealed class DeadLetterLane(TopicPartition partition, DeadLetters letters, ITransactionRequests transactions, IMetadataLog metadata)
 {
+    public const string TransactionalIdPrefix = TransactionName.OwnPrefix + "dead-letters/";
+
     /// <summary>Nobody is to wait for long behind a leader that died.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     private const int MaxTogether = 100;
 
-    private readonly string name = $"{TransactionName.OwnPrefix}dead-letters/{partition.Topic}/{partition.Partition}";
+    private readonly string name = $"{TransactionalIdPrefix}{partition.Topic}/{partition.Partition}";
     private readonly Lock gate = new();
     private readonly Queue<Move> waiting = new();
     private ProducerIdentity current; // of the open transaction; under the gate

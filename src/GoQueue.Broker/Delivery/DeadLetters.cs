@@ -132,7 +132,8 @@ internal sealed class DeadLetters(IMetadataLog metadata, ITopicRequests topics, 
             MaxMessageBytes = Math.Min(source.Settings.MaxMessageBytes + HeaderRoom, TopicSettings.LargestMessageBytes),
             Tracing = new TraceSampling(TraceSampling.All, IsFlagged: false), // all that is here has failed
         };
-        Result<TopicImage> made = await topics.CreateAsync(new CreateTopic(name, source.Partitions.Count, settings) { Creator = source.Creator }, CancellationToken.None);
+        CreateTopic request = new(name, source.Partitions.Count, settings) { Creator = source.Creator, IsForDeadLettering = true };
+        Result<TopicImage> made = await topics.CreateAsync(request, CancellationToken.None);
         return made.Error.Code == ErrorCode.TopicAlreadyExists ? topics.Describe(name) : made;
     }
 

@@ -12,7 +12,9 @@ internal sealed class PartitionRequests(PartitionTable partitions, BrokerEnviron
 {
     public ValueTask<PublishReceipt> PublishAsync(PublishRequest request)
     {
-        if ((full.Refuse(request.Partition.Topic) ?? formats.Refuse(request.Batch.Span)) is { } exceeded)
+        TopicId topic = request.Partition.Topic;
+        Error? overQuota = TransactionTable.Concerns(request.Batch.Span) ? full.CheckBeforeRegistration(topic) : full.Refuse(topic);
+        if ((overQuota ?? formats.Refuse(request.Batch.Span)) is { } exceeded)
         {
             request.Batch.Release();
             environment.Metrics.PublishRefused(exceeded.Code);

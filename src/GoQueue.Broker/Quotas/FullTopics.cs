@@ -10,6 +10,7 @@ namespace GoQueue.Broker.Quotas;
 internal sealed class FullTopics
 {
     private volatile FrozenDictionary<TopicId, Error> stored = FrozenDictionary<TopicId, Error>.Empty;
+    private volatile FrozenDictionary<TopicId, Error> storedExceptDeadLetters = FrozenDictionary<TopicId, Error>.Empty;
     private volatile FrozenDictionary<TopicId, Error> delayed = FrozenDictionary<TopicId, Error>.Empty;
 
     /// <summary>Null when the topic takes more. Code: QuotaExceeded.</summary>
@@ -18,16 +19,24 @@ internal sealed class FullTopics
     /// <summary>The same for messages that wait for their time.</summary>
     public Error? RefuseDelayed(TopicId topic) => Find(stored, topic) ?? Find(delayed, topic);
 
+    /// <summary>
+    /// Checks a transactional batch whose owner is not known yet. Dead-letter topics pass, because the batch may come from a broker that
+    /// is dead-lettering. The leader checks again after it has registered the transaction.
+    /// </summary>
+    public Error? CheckBeforeRegistration(TopicId topic) => Find(storedExceptDeadLetters, topic);
+
     /// <param name="usedBy">What somebody has in the whole cluster.</param>
     public void Update(MetadataImage image, Func<QuotaSubject, QuotaResource, long> usedBy)
     {
         stored = Find(image, QuotaResource.StoredBytes, usedBy);
+        storedExceptDeadLetters = stored
+            .Where(pair => image.TryGetTopic(pair.Key, out TopicImage? topic) && !DeadLetterTopic.IsOne(topic.Name))
+            .ToFrozenDictionary();
         delayed = Find(image, QuotaResource.DelayedMessages, usedBy);
     }
 
     private static Error? Find(FrozenDictionary<TopicId, Error> full, TopicId topic) => full.Count > 0 && full.TryGetValue(topic, out Error why) ? why : null;
 
-    /// <summary>Dead-letter topics always find room, so that a quota loses no message.</summary>
     private static FrozenDictionary<TopicId, Error> Find(MetadataImage image, QuotaResource resource, Func<QuotaSubject, QuotaResource, long> usedBy)
     {
         Dictionary<QuotaSubject, Error> holders = [];
@@ -40,7 +49,7 @@ internal sealed class FullTopics
         }
 
         Dictionary<TopicId, Error> topics = [];
-        foreach (TopicImage topic in holders.Count == 0 ? [] : image.Topics.Where(static topic => !DeadLetterTopic.IsOne(topic.Name)))
+        foreach (TopicImage topic in holders.Count == 0 ? [] : image.Topics)
         {
             foreach (QuotaSubject holder in topic.Creator.HoldersIn(image.Tenants.OwnerOf(topic.Name)))
             {

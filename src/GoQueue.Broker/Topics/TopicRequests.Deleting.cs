@@ -77,6 +77,7 @@ internal sealed partial class TopicRequests
 
         RestoreTopicCommand command = new(deleted.Topic.Id, name, UnixMillis.From(environment.Time));
         Result<TopicImage> restored = !request.IsDryRun ? await ProposeAsync(command, cancellationToken)
+            : MetadataState.CheckQuotasWithoutExemption(image, command) is { } exceeded ? exceeded
             : MetadataState.Preview(image, command) is MetadataOutcome.TopicRestored preview ? preview.Topic
             : MetadataState.Preview(image, command).Error!.Value;
         return restored.IsOk || restored.Error.Code != ErrorCode.TopicAlreadyExists ? restored : restored.Error with { Detail = restored.Error.Detail + "; restore the deleted topic under another name" };

@@ -12,7 +12,7 @@ namespace GoQueue.Broker.Topics;
 
 /// <summary>Settles the policy of a change (ids, ranges, leaders), proposes it, and answers when the partitions follow it.</summary>
 /// <param name="partitions">Null when none will follow, because nothing is really changed.</param>
-internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnvironment environment, IMetadataLog metadata, PartitionTable? partitions) : ITopicRequests, IDeletedTopicRequests
+internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnvironment environment, IMetadataLog metadata, PartitionTable? partitions, DeadLetterTopicQuotas quotas) : ITopicRequests, IDeletedTopicRequests
 {
     private const int DefaultReplicationFactor = 3;
 
@@ -49,7 +49,9 @@ internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnviron
         }
 
         CreateTopicCommand command = new(id, request.Name, settings, placed, UnixMillis.From(environment.Time)) { Creator = request.Creator };
-        return await ProposeAsync(command, cancellationToken);
+        return request.IsForDeadLettering
+            ? await CompleteAsync(command, await metadata.ProposeAsync(command, cancellationToken), cancellationToken)
+            : await ProposeAsync(command, cancellationToken);
     }
 
     public async ValueTask<Result<TopicImage>> DescribeAsync(string name, TopicId known, CancellationToken cancellationToken)
@@ -216,9 +218,13 @@ internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnviron
     }
 
     /// <summary>The topic as the command left it (or as it was when it was deleted): by now somebody else may have changed or deleted it again.</summary>
-    private async ValueTask<Result<TopicImage>> ProposeAsync(MetadataCommand command, CancellationToken cancellationToken)
+    private async ValueTask<Result<TopicImage>> ProposeAsync(MetadataCommand command, CancellationToken cancellationToken) =>
+        await CompleteAsync(command, await quotas.ProposeAsync(metadata, command, cancellationToken), cancellationToken);
+
+    /// <summary>Waits until the local partitions reflect an accepted command, and returns its topic.</summary>
+    private async ValueTask<Result<TopicImage>> CompleteAsync(
+        MetadataCommand command, Result<MetadataOutcome> result, CancellationToken cancellationToken)
     {
-        Result<MetadataOutcome> result = await metadata.ProposeAsync(command, cancellationToken);
         if (!result.TryGet(out MetadataOutcome? outcome, out Error error))
         {
             return error;

@@ -9,7 +9,7 @@ namespace GoQueue.Broker.Transactions;
 /// One transaction at one partition's leader. Until its coordinator has said that it may write here, what it writes waits, and keeps its order: a batch that overtook the first one would open
 /// something that nobody ever closes (docs/rules.md T4).
 /// </summary>
-internal sealed class Registration(ProducerIdentity transaction, LeaderEpoch leadership, TimeSpan began)
+internal sealed class Registration(ProducerIdentity transaction, LeaderEpoch leadership, TimeSpan began, TransactionStorageQuota quota)
 {
     private const int MaxWaiting = 1000;
 
@@ -102,13 +102,14 @@ internal sealed class Registration(ProducerIdentity transaction, LeaderEpoch lea
 
     private ValueTask<PublishReceipt> PublishNow(PartitionLoop partition, in PublishRequest request)
     {
-        if (refusal.Code == ErrorCode.None)
+        Error error = refusal.Code == ErrorCode.None ? quota.Check(request.Partition.Topic, transaction.Id) : refusal;
+        if (error.Code == ErrorCode.None)
         {
             return partition.Publish(request.Batch, request.Acks, leadership, request.Since, request.KnownPartitions);
         }
 
         request.Batch.Release();
-        return new(new PublishReceipt(refusal, Offset.None, UnixMillis.None, 0, Flushed: false));
+        return new(new PublishReceipt(error, Offset.None, UnixMillis.None, 0, Flushed: false));
     }
 
     private static async Task AnswerAsync(ValueTask<PublishReceipt> published, TaskCompletionSource<PublishReceipt> answer) => answer.SetResult(await published);

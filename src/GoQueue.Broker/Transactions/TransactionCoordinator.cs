@@ -139,6 +139,9 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
         return await RegisterAsync(new TransactionChange.Register(id, [partition]), cancellationToken);
     }
 
+    /// <summary>Returns null if this node knows no transactional id of the producer.</summary>
+    public string? FindTransactionalId(ProducerId producer) => log.Newest.TryGet(producer, out TransactionImage? known) ? known.Name : null;
+
     public async ValueTask<bool> ReportAsync(ProducerIdentity transaction, TopicPartition partition)
     {
         TransactionId id = IdOf(transaction);

@@ -14,7 +14,7 @@ using GoQueue.Replication;
 namespace GoQueue.Broker.Transactions;
 
 /// <summary>Transactions at the partitions that this node leads: what they write is registered with their coordinator first, and ends with a marker.</summary>
-internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvironment environment, DeliveryTable deliveries, ScheduleTable schedules, ReplicaOptions options)
+internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvironment environment, DeliveryTable deliveries, ScheduleTable schedules, ReplicaOptions options, TransactionStorageQuota quota)
 {
     /// <summary>Most transactions are over before their coordinator has to hear that they began.</summary>
     private static readonly TimeSpan ReportAfter = TimeSpan.FromMilliseconds(250);
@@ -148,7 +148,7 @@ internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvi
             return known;
         }
 
-        Registration fresh = new(transaction, leadership, Now);
+        Registration fresh = new(transaction, leadership, Now, quota);
         Registration used = registrations.AddOrUpdate(key, fresh, (_, other) => other.IsOf(transaction, leadership) || other.IsBehind(transaction, leadership) ? other : fresh);
         if (used.IsOf(transaction, leadership) && !ReferenceEquals(used, fresh))
         {

@@ -8,4 +8,7 @@ public sealed record CreateTopic(string Name, int? Partitions, TopicSettingsPatc
 {
     /// <summary>Whose quotas it will count for, beside that of its tenant.</summary>
     public Creator Creator { get; init; } = Creator.None;
+
+    /// <summary>True if the broker needs the topic to dead-letter a message. Quotas do not block such a request.</summary>
+    internal bool IsForDeadLettering { get; init; }
 }
