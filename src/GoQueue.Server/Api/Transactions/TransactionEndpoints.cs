@@ -7,6 +7,7 @@ using GoQueue.Server.Api.Publishing;
 using GoQueue.Server.Protocols.Grpc;
 using GoQueue.Server.Protocols.Rest;
 using GoQueue.Server.Runtime;
+using GoQueue.Server.Security.Tenants;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Transactions;
@@ -112,10 +113,11 @@ internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker,
         }
 
         await transactions.EndAsync(body.ToReference(), isCommit, context.RequestAborted);
-        await JsonReply.SendAsync(context, StatusCodes.Status200OK, (Body: body, IsCommit: isCommit), static (json, in answer) =>
+        string id = context.Shown(body.TransactionalId);
+        await JsonReply.SendAsync(context, StatusCodes.Status200OK, (Id: id, Body: body, IsCommit: isCommit), static (json, in answer) =>
         {
             json.WriteStartObject();
-            json.WriteString("transactionalId"u8, answer.Body.TransactionalId);
+            json.WriteString("transactionalId"u8, answer.Id);
             json.WriteNumber("producerId"u8, answer.Body.ProducerId);
             json.WriteNumber("epoch"u8, answer.Body.Epoch);
             json.WriteString("state"u8, answer.IsCommit ? "committed"u8 : "aborted"u8);
