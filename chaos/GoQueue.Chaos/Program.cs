@@ -8,7 +8,7 @@ try
 }
 catch (UsageException mistake)
 {
-    await Console.Error.WriteLineAsync($"{mistake.Message}\n(goqueue verify --help says what there is)");
+    await Console.Error.WriteLineAsync($"{mistake.Message}\n(see goqueue verify --help)");
     return 2;
 }
 catch (Exception failure) when (failure is HarnessException or IOException or UnauthorizedAccessException)
@@ -42,6 +42,6 @@ static async Task<int> RunAsync(string[] arguments)
         "mutate" => MutateCommand.Run(new Arguments(rest)),
         "export" => ExportCommand.Run(new Arguments(rest)),
         "list" => await ListCommand.RunAsync(),
-        _ => throw new UsageException($"there is no command '{command}'"),
+        _ => throw new UsageException($"unknown command '{command}'"),
     };
 }

@@ -121,7 +121,7 @@ internal sealed class ClientHost(string name, IReadOnlyList<string> program, str
         }
         catch (TimeoutException)
         {
-            throw new HarnessException($"client {name} does not end");
+            throw new HarnessException($"client {name} did not exit");
         }
 
         if (Mishap is not null)
@@ -163,7 +163,7 @@ internal sealed class ClientHost(string name, IReadOnlyList<string> program, str
         Orphans.Remove(begun.Id);
         if (!mayEnd)
         {
-            Mishap = $"client {name} (process {begun.Id}) ended by itself with code {begun.ExitCode}";
+            Mishap = $"client {name} (process {begun.Id}) exited unexpectedly with code {begun.ExitCode}";
         }
 
         foreach (HistoryEvent asked in open.Values.OrderBy(static asked => asked.Process))

@@ -72,7 +72,7 @@ internal sealed class Arguments
 
         if (Words.Count > words)
         {
-            throw new UsageException($"'{Words[words]}' is not understood");
+            throw new UsageException($"unexpected argument '{Words[words]}'");
         }
     }
 }

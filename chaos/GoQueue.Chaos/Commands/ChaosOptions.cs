@@ -90,17 +90,17 @@ internal sealed record ChaosOptions
         given.Finish();
         if (options.Hooks.Count > 0 && options.Attach.Count == 0)
         {
-            throw new UsageException("--hook goes with --attach only: a cluster of our own needs none");
+            throw new UsageException("--hook requires --attach");
         }
 
         if (options.IsSoak && (options.IsDryRun || options.Only is not null))
         {
-            throw new UsageException("--dry-run and --only pick from a list of trials, and --soak never ends");
+            throw new UsageException("--dry-run and --only cannot be combined with --soak");
         }
 
         if (options.Settings.Count > 0 && options.Attach.Count > 0)
         {
-            throw new UsageException("--set is for the nodes of a cluster of our own, and --attach names one that runs already");
+            throw new UsageException("--set cannot be combined with --attach, because an attached cluster is already running");
         }
 
         bool isEmpty = options is { Faults.Count: 0, Pairs: 0, Mixtures: 0, IsSoak: false };
@@ -125,7 +125,7 @@ internal sealed record ChaosOptions
         string road = given.Text("--interface") ?? Native;
         if (road is not (Native or Kafka))
         {
-            throw new UsageException($"there is no interface '{road}': {Native} (the client library and REST) or {Kafka} (a stock Kafka client)");
+            throw new UsageException($"unknown interface '{road}'; use {Native} (the client library and REST) or {Kafka} (a standard Kafka client)");
         }
 
         IReadOnlyList<string> known = road == Kafka ? KafkaClients.Workloads : WorkloadPlan.Names;
@@ -133,7 +133,7 @@ internal sealed record ChaosOptions
         string? unknown = chosen.FirstOrDefault(name => !known.Contains(name));
         if (unknown is not null)
         {
-            throw new UsageException($"there is no workload '{unknown}'{(road == Kafka ? " over Kafka" : string.Empty)}; there are {string.Join(", ", known)}");
+            throw new UsageException($"unknown workload '{unknown}'{(road == Kafka ? " over Kafka" : string.Empty)}; available workloads: {string.Join(", ", known)}");
         }
 
         int replicas = given.Number("--replicas", usual.Replicas, 1, 9);

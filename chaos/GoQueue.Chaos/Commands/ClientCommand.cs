@@ -18,7 +18,7 @@ internal static class ClientCommand
         _ = given.Text(ClientLines.RunArgument);
         given.Finish();
         using PosixSignalRegistration interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, static signal => signal.Cancel = true); // the run decides
-        ClientOrder order = JsonSerializer.Deserialize<ClientOrder>(await Console.In.ReadLineAsync() ?? throw new UsageException("client is started by a run only"), JsonSerializerOptions.Web)!;
+        ClientOrder order = JsonSerializer.Deserialize<ClientOrder>(await Console.In.ReadLineAsync() ?? throw new UsageException("the client command is for internal use by a run"), JsonSerializerOptions.Web)!;
         using CancellationTokenSource stop = new();
         RemoteRecorder recorder = new(new StreamWriter(Console.OpenStandardOutput()));
         Thread listening = new(() => Listen(recorder, stop)) { IsBackground = true, Name = "from the harness" };

@@ -25,13 +25,13 @@ internal static class MutateCommand
         List<HistoryEvent> events = [.. reader.Events()];
         if (reader.Run is not { } run || reader.ProblemCount > 0)
         {
-            throw new HarnessException($"{file}: {(reader.Problems.Count > 0 ? reader.Problems[0] : "no history")}; only a whole one can be damaged in a known way");
+            throw new HarnessException($"{file}: {(reader.Problems.Count > 0 ? reader.Problems[0] : "no history")}; only a complete history can be mutated");
         }
 
         CheckOptions options = new() { Configuration = run.Configuration, MinimumOk = Judgement.MinimumOk };
         if (HistoryChecker.Check(events, options) is { Valid: not Validity.True } verdict)
         {
-            throw new HarnessException($"{file} is not valid itself: {verdict}");
+            throw new HarnessException($"{file} is already invalid: {verdict}");
         }
 
         int seen = 0;
@@ -41,7 +41,7 @@ internal static class MutateCommand
             Mutation? mutation = HistoryMutator.Mutate(events, kind, seed);
             if (mutation is null)
             {
-                Console.WriteLine($"{kind,-20} no place for it in this history");
+                Console.WriteLine($"{kind,-20} not applicable to this history");
                 continue;
             }
 
@@ -50,10 +50,10 @@ internal static class MutateCommand
             string[] ids = [.. found.Errors.Select(anomaly => anomaly.Definition.Id)];
             bool isSeen = ids.Intersect(mutation.Expected).Any();
             seen += isSeen ? 1 : 0;
-            Console.WriteLine($"{kind,-20} {(isSeen ? "seen" : "NOT SEEN")}: {mutation.Words}; expected {string.Join(" or ", mutation.Expected)}, found {(ids.Length == 0 ? "nothing" : string.Join(", ", ids))}");
+            Console.WriteLine($"{kind,-20} {(isSeen ? "detected" : "NOT DETECTED")}: {mutation.Words}; expected {string.Join(" or ", mutation.Expected)}, found {(ids.Length == 0 ? "nothing" : string.Join(", ", ids))}");
         }
 
-        Console.WriteLine($"{seen} of {made} changes seen, {HistoryMutator.Kinds.Count - made} others had no place  seed {seed}  {file}");
+        Console.WriteLine($"{seen} of {made} mutations detected, {HistoryMutator.Kinds.Count - made} others not applicable  seed {seed}  {file}");
         return made == 0 ? 2 : seen == made ? 0 : 1;
     }
 
@@ -61,7 +61,7 @@ internal static class MutateCommand
     {
         try
         {
-            Mutation mutation = HistoryMutator.MutateFile(file, target, null, seed) ?? throw new HarnessException($"{file} has no place for any change that could be observed");
+            Mutation mutation = HistoryMutator.MutateFile(file, target, null, seed) ?? throw new HarnessException($"no detectable mutation is applicable to {file}");
             Console.WriteLine($"{mutation.Kind}: {mutation.Words}; the checker must find {string.Join(" or ", mutation.Expected)} in {target}");
             return 0;
         }

@@ -25,7 +25,7 @@ internal static class ReportCommand
             string file = Directory.Exists(word) ? Path.Combine(word, TrialRunner.HistoryFile) : word;
             if (!File.Exists(file))
             {
-                throw new HarnessException($"there is no file {file}");
+                throw new HarnessException($"file {file} does not exist");
             }
 
             string folder = Path.GetDirectoryName(Path.GetFullPath(file))!;

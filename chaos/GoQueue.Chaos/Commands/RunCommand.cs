@@ -29,21 +29,21 @@ internal sealed class RunCommand(ChaosOptions options)
         using PosixSignalRegistration terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Interrupt);
         if (options.Server is { } server && !File.Exists(server))
         {
-            throw new HarnessException($"there is no program {server}");
+            throw new HarnessException($"program {server} does not exist");
         }
 
         if (!IsAttached && options.Server is null && !File.Exists(Path.Combine(options.Bin, "goqueue-server")))
         {
-            throw new HarnessException($"there is no goqueue-server in {options.Bin}; build it with `make build`, or name its folder with --bin");
+            throw new HarnessException($"goqueue-server was not found in {options.Bin}; build it with `make build`, or specify its folder with --bin");
         }
 
         int cleaned = await Leftovers.CleanAsync();
         if (cleaned > 0)
         {
-            Console.WriteLine($"took away {cleaned} things that a killed run had left behind");
+            Console.WriteLine($"removed {cleaned} resources left by a killed run");
         }
 
-        Abilities abilities = options.IsPlain ? Abilities.Plain("left out by --plain") : await Abilities.OfThisMachineAsync();
+        Abilities abilities = options.IsPlain ? Abilities.Plain("excluded by --plain") : await Abilities.OfThisMachineAsync();
         Dictionary<string, string> leftOut = [];
         FaultKind[] possible = [.. Possible(abilities, leftOut)];
         foreach (IGrouping<string, string> left in leftOut.GroupBy(kind => kind.Value, kind => kind.Key))
@@ -85,7 +85,7 @@ internal sealed class RunCommand(ChaosOptions options)
         string folder = Path.Combine(options.Out, trial.Name);
         if (File.Exists(Path.Combine(folder, TrialRunner.HistoryFile)))
         {
-            throw new UsageException($"{folder} holds the history of an earlier run, which is kept: give another folder with --out");
+            throw new UsageException($"{folder} contains the history of an earlier run; specify another folder with --out");
         }
 
         Console.WriteLine($"{trial.Name} (seed {trial.Seed})");
@@ -157,7 +157,7 @@ internal sealed class RunCommand(ChaosOptions options)
             }
             else if (kind.Grip == Grip.Clients && options.Workload.IsOverKafka)
             {
-                leftOut.Add(kind.Name, "Kafka clients have no processes of their own here");
+                leftOut.Add(kind.Name, "Kafka clients do not run in separate processes");
             }
             else if (abilities.Obstacle(kind.Needs) is { } obstacle)
             {
@@ -204,12 +204,12 @@ internal sealed class RunCommand(ChaosOptions options)
         Trial[] all = [.. trials];
         return all.Where(trial => trial.Name == name) is var chosen && chosen.Any()
             ? chosen
-            : throw new UsageException($"there is no trial '{name}' among them; there are {string.Join(", ", all.Select(trial => trial.Name))}");
+            : throw new UsageException($"unknown trial '{name}'; available trials: {string.Join(", ", all.Select(trial => trial.Name))}");
     }
 
     private static FaultKind Named(string name, FaultKind[] possible, Dictionary<string, string> leftOut) =>
         possible.FirstOrDefault(kind => kind.Name == name)
-        ?? (leftOut.TryGetValue(name, out string? why) ? throw new HarnessException($"{name} is not possible here: {why}") : throw new UsageException($"there is no fault '{name}'; see: goqueue verify list"));
+        ?? (leftOut.TryGetValue(name, out string? why) ? throw new HarnessException($"{name} is not possible here: {why}") : throw new UsageException($"unknown fault '{name}'; see: goqueue verify list"));
 
     /// <summary>One line over everything.</summary>
     private int Conclude()
@@ -237,7 +237,7 @@ internal sealed class RunCommand(ChaosOptions options)
             return; // it is being cleaned up already
         }
 
-        Console.WriteLine("interrupted: taking everything away, judging what there is");
+        Console.WriteLine("interrupted: cleaning up and checking the history recorded so far");
         stop.Cancel();
     }
 }

@@ -61,7 +61,7 @@ internal sealed class LoopDisk : IAsyncDisposable
         int error = NativeMethods.ShutDownFileSystem(Folder);
         if (error != 0)
         {
-            throw new HarnessException($"the file system in {Folder} does not shut down: error {error}");
+            throw new HarnessException($"cannot shut down the file system in {Folder}: error {error}");
         }
     }
 

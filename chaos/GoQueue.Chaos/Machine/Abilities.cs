@@ -79,7 +79,7 @@ internal sealed record Abilities(IReadOnlyDictionary<Needs, string> Obstacles)
         {
             if ((await Tool.TryAsync(program, argument)).Code == -1)
             {
-                obstacles.TryAdd(need, $"there is no {program} here ({remedy})");
+                obstacles.TryAdd(need, $"{program} is not installed ({remedy})");
             }
         }
     }
@@ -91,7 +91,7 @@ internal sealed record Abilities(IReadOnlyDictionary<Needs, string> Obstacles)
         ToolResult made = await Tool.TryAsync("ip", "netns", "add", probe);
         if (!made.IsOk)
         {
-            return $"network namespaces cannot be made here: {made.Errors.Trim()}";
+            return $"cannot create network namespaces: {made.Errors.Trim()}";
         }
 
         ToolResult filtered = await Tool.TryAsync("ip", "netns", "exec", probe, "nft", "add", "table", "inet", "probe");

@@ -50,11 +50,11 @@ internal static class Tool
         }
         catch (Win32Exception)
         {
-            return new ToolResult(-1, string.Empty, $"there is no {program} here");
+            return new ToolResult(-1, string.Empty, $"{program} is not installed");
         }
         catch (TimeoutException)
         {
-            return new ToolResult(-1, string.Empty, $"no end within {Patience.TotalSeconds:0} s");
+            return new ToolResult(-1, string.Empty, $"timed out after {Patience.TotalSeconds:0} s");
         }
     }
 

@@ -33,7 +33,7 @@ internal sealed class AdminStorm(TestBed bed, Random random, AdminStorm.Sort sor
     }
 
     public override Task<string?> VerifyEffectAsync(CancellationToken cancellationToken) =>
-        Task.FromResult(Volatile.Read(ref accepted) > 0 ? null : $"none of {Volatile.Read(ref asked)} requests was accepted; the last answer: {last}");
+        Task.FromResult(Volatile.Read(ref accepted) > 0 ? null : $"none of {Volatile.Read(ref asked)} requests was accepted; last response: {last}");
 
     public override async Task EndAsync(CancellationToken cancellationToken)
     {

@@ -21,7 +21,7 @@ internal sealed class AttachedCluster(IReadOnlyList<(string Name, Uri Address)> 
             string host = (await Dns.GetHostAddressesAsync(address.Host, cancellationToken))[0].ToString();
             if (hasKafka && ports[name].Kafka == 0)
             {
-                throw new HarnessException($"{name} takes no Kafka clients: give all nodes a kafka-port");
+                throw new HarnessException($"{name} has no Kafka listener; set kafka-port on every node");
             }
 
             NodePorts place = new(address.Port, ports[name].Grpc, 0, 0) { Host = host, Kafka = ports[name].Kafka };
@@ -58,7 +58,7 @@ internal sealed class AttachedCluster(IReadOnlyList<(string Name, Uri Address)> 
                     broker => broker.GetProperty("node").GetString()!,
                     broker => (PortOf(broker.GetProperty("grpcEndpoint")), broker.TryGetProperty("kafkaEndpoint", out JsonElement kafka) && kafka.ValueKind == JsonValueKind.String ? PortOf(kafka) : 0));
                 string? stranger = members.Select(member => member.Name).FirstOrDefault(member => !ports.ContainsKey(member));
-                return stranger is null ? ports : throw new HarnessException($"{address} belongs to a cluster of {string.Join(", ", ports.Keys)}; {stranger} is none of them");
+                return stranger is null ? ports : throw new HarnessException($"{address} belongs to a cluster of {string.Join(", ", ports.Keys)}; {stranger} is not a member");
             }
             catch (Exception failure) when (failure is HttpRequestException or JsonException or KeyNotFoundException || (failure is OperationCanceledException && !cancellationToken.IsCancellationRequested))
             {

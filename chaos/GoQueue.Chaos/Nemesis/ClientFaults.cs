@@ -12,7 +12,7 @@ internal abstract class ClientFault(TestBed bed, Random random) : Fault
 
     public sealed override async Task BeginAsync(CancellationToken cancellationToken)
     {
-        client = bed.Clients.Count == 0 ? throw new NothingLeftException("no client has a process of its own in this run") : bed.Clients[random.Next(bed.Clients.Count)];
+        client = bed.Clients.Count == 0 ? throw new NothingLeftException("no client runs in a separate process in this run") : bed.Clients[random.Next(bed.Clients.Count)];
         Target = $"{client.Name} (process {client.ProcessId})";
         int sends = await client.SomeSendsAsync(SendPatience, cancellationToken);
         if (sends == 0)
@@ -42,7 +42,7 @@ internal sealed class ClientKill(TestBed bed, Random random) : ClientFault(bed, 
     }
 
     public override Task<string?> VerifyEffectAsync(CancellationToken cancellationToken) => Task.FromResult(
-        Processes.IsThere(Client.ProcessId) ? $"process {Client.ProcessId} is still there" : leftOpen == 0 ? "everything it had asked was answered" : null);
+        Processes.IsThere(Client.ProcessId) ? $"process {Client.ProcessId} is still running" : leftOpen == 0 ? "the client had no request in flight" : null);
 
     public override Task EndAsync(CancellationToken cancellationToken)
     {

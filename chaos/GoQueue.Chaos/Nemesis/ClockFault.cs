@@ -38,7 +38,7 @@ internal sealed class ClockFault(TestBed bed, Random random, bool isDrift) : Fau
     public override async Task<string?> VerifyEffectAsync(CancellationToken cancellationToken)
     {
         TimeSpan? off = await OffAsync(victim!, cancellationToken);
-        return off is null ? $"{victim!.Node.Id} does not answer, so its clock cannot be seen"
+        return off is null ? $"{victim!.Node.Id} does not respond, so its clock cannot be read"
             : off.Value.Duration() >= Enough ? null
             : $"the clock of {victim!.Node.Id} is off by {off.Value.TotalSeconds:0.0} s only";
     }

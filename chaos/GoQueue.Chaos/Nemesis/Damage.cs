@@ -67,18 +67,18 @@ internal sealed class Damage(TestBed bed, Random random, DamageHow how, bool isR
 
         if (node.IsRunning)
         {
-            bed.Note($"{node.Id} says that its metadata log stopped; it is restarted");
+            bed.Note($"{node.Id} reports that its metadata log stopped; restarting the node");
             await node.KillAsync();
         }
 
         int before = node.CountLogged(VotesNoMore);
         Launch(node);
-        string? trouble = !await node.BecomesReadyAsync(StartPatience, cancellationToken) ? "did not start on its damaged files"
-            : node.CountLogged(VotesNoMore) > before ? "does not know what it voted for and says so"
+        string? trouble = !await node.BecomesReadyAsync(StartPatience, cancellationToken) ? "did not start with corrupt files"
+            : node.CountLogged(VotesNoMore) > before ? "reports that its Raft vote is lost"
             : null;
         if (trouble is not null)
         {
-            bed.Note($"{node.Id} {trouble}; it gets an empty disk");
+            bed.Note($"{node.Id} {trouble}; replacing its disk with an empty one");
             await WipedDisk.ReplaceAsync(node);
             Launch(node);
         }

@@ -19,7 +19,7 @@ internal sealed class DiskError(TestBed bed, Random random) : NodeFault(bed, ran
             using FileStream probe = new(Path.Combine(Victims[0].Disk!.Folder, "probe"), FileMode.Create, FileAccess.Write);
             probe.WriteByte(1);
             probe.Flush(flushToDisk: true);
-            return Task.FromResult<string?>($"a flush on the disk of {Target} went through");
+            return Task.FromResult<string?>($"an fsync on the disk of {Target} succeeded");
         }
         catch (IOException)
         {

@@ -78,7 +78,7 @@ internal static class FileDamage
     {
         long left = random.NextInt64(length);
         stream.SetLength(left);
-        return new FileChange(stream.Length < length || Read(stream, left, (int)(length - left)).All(one => one == 0), $"cut to {left} bytes");
+        return new FileChange(stream.Length < length || Read(stream, left, (int)(length - left)).All(one => one == 0), $"truncated to {left} bytes");
     }
 
     private static FileChange Zero(FileStream stream, int length, Random random)

@@ -17,7 +17,7 @@ internal sealed class FullDisk(TestBed bed, Random random) : NodeFault(bed, rand
         }
 
         Victims[0].Disk!.Fill(); // the node has deleted something since
-        return Task.FromResult<string?>($"there is room on the disk of {Target}");
+        return Task.FromResult<string?>($"the disk of {Target} still has free space");
     }
 
     protected override Task HealAsync(CancellationToken cancellationToken)

@@ -30,7 +30,7 @@ internal sealed class HookFault(TestBed bed, Random random, string begin, string
             }
         }
 
-        return $"{victim.Id} answers, and the others hold it for online";
+        return $"{victim.Id} responds, and its peers consider it online";
     }
 
     protected override Task HealAsync(CancellationToken cancellationToken) => RunAsync(end);

@@ -106,7 +106,7 @@ internal sealed class NemesisRunner(TestBed bed, IHistoryRecorder recorder, Acti
         Fault fault = planned.Kind.Make(bed, new Random(planned.Seed));
         int number = Interlocked.Increment(ref faults);
         TimeSpan until = clock.Elapsed + planned.Length; // what came before may have taken longer than planned
-        string? seenInstead = "it did not begin";
+        string? seenInstead = "the fault did not start";
         bool hasBegun = false;
         bool isSkipped = false;
         try
@@ -196,7 +196,7 @@ internal sealed class NemesisRunner(TestBed bed, IHistoryRecorder recorder, Acti
             say($"  {clock.Elapsed.TotalSeconds,6:0.0} s  {planned.Kind.Name} {fault.Target}, {planned.Length.TotalSeconds:0.0} s{outcome}");
             if (isSkipped)
             {
-                bed.Note($"{planned.Kind.Name} was not possible {clock.Elapsed.TotalSeconds:0} s after the begin: {seenInstead}");
+                bed.Note($"{planned.Kind.Name} was not possible {clock.Elapsed.TotalSeconds:0} s after the start: {seenInstead}");
             }
         }
     }
@@ -216,7 +216,7 @@ internal sealed class NemesisRunner(TestBed bed, IHistoryRecorder recorder, Acti
     /// <summary>Tells of it once for each process, and starts the node again.</summary>
     private void EndedByItself(Node node)
     {
-        string what = $"{node.Id} (process {node.ProcessId}) ended by itself {clock.Elapsed.TotalSeconds:0.0} s after the begin";
+        string what = $"{node.Id} (process {node.ProcessId}) exited unexpectedly {clock.Elapsed.TotalSeconds:0.0} s after the start";
         lock (crashes)
         {
             if (told.GetValueOrDefault(node.Id) == node.ProcessId)

@@ -28,14 +28,14 @@ internal sealed class OldDisk(TestBed bed, Random random) : NodeFault(bed, rando
         node.Launch();
         if (!hasJoined)
         {
-            throw new NothingLeftException($"{node.Id} did not join with an empty disk within {JoinPatience.TotalSeconds:0} s, so that its disk never became an old one");
+            throw new NothingLeftException($"{node.Id} did not join with an empty disk within {JoinPatience.TotalSeconds:0} s, so its previous disk never became stale");
         }
 
         cameBack = true;
     }
 
     public override Task<string?> VerifyEffectAsync(CancellationToken cancellationToken) =>
-        Task.FromResult(cameBack ? null : "the old disk did not come back");
+        Task.FromResult(cameBack ? null : "the stale disk was not restored");
 
     protected override async Task HealAsync(CancellationToken cancellationToken)
     {

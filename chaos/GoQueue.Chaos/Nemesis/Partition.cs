@@ -28,12 +28,12 @@ internal sealed class Partition(TestBed bed, Random random, Cut cut, Func<IReadO
 
             if (cut == Cut.Drop && reached == Reached.Refused)
             {
-                return $"{way} is refused, not silent";
+                return $"{way} rejects connections instead of dropping packets";
             }
 
             if (await Bed.Cuts.CaughtAsync(cut, way.To) == 0)
             {
-                return $"the rule at {way.To} has caught nothing";
+                return $"the firewall rule at {way.To} matched no packets";
             }
         }
 

@@ -47,12 +47,12 @@ internal sealed class PowerLoss(TestBed bed, Random random, int count) : NodeFau
             string id = victim.Node.Id;
             if (!Holds(victim, Flushed))
             {
-                return Task.FromResult<string?>($"what was flushed on the disk of {id} is gone too");
+                return Task.FromResult<string?>($"fsynced data on the disk of {id} was also lost");
             }
 
             if (Holds(victim, Unflushed))
             {
-                return Task.FromResult<string?>($"what was not flushed on the disk of {id} is still there");
+                return Task.FromResult<string?>($"data that was not fsynced survived on the disk of {id}");
             }
         }
 

@@ -25,7 +25,7 @@ internal sealed class SlowDisk(TestBed bed, Random random) : NodeFault(bed, rand
         TimeSpan took = Stopwatch.GetElapsedTime(began);
         return took >= Slow ? null
             : wrote.IsOk ? $"{ProbeKibibytes} KiB were flushed on the disk of {Target} in {took.TotalMilliseconds:0} ms"
-            : $"the disk of {Target} could not be looked at: {wrote.Errors.Trim()}";
+            : $"the disk of {Target} could not be probed: {wrote.Errors.Trim()}";
     }
 
     protected override Task HealAsync(CancellationToken cancellationToken)

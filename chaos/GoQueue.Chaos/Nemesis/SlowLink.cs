@@ -45,7 +45,7 @@ internal sealed class SlowLink(TestBed bed, Random random) : LinkFault(bed, rand
             await NarrowAsync();
         }
 
-        return $"the pipe of {Victim}, {kilobits} kbit/s, was never full";
+        return $"the link of {Victim}, {kilobits} kbit/s, was never saturated";
     }
 
     public override async Task EndAsync(CancellationToken cancellationToken)
@@ -59,7 +59,7 @@ internal sealed class SlowLink(TestBed bed, Random random) : LinkFault(bed, rand
     /// <summary>A new bucket, which counts from 0.</summary>
     private async Task NarrowAsync()
     {
-        Target = $"what {Victim} sends, {kilobits} kbit/s";
+        Target = $"outbound traffic of {Victim}, {kilobits} kbit/s";
         await TcAsync("qdisc", "delete", "dev", PrivateNetwork.LinkInside, "root");
         ToolResult result = await TcAsync("qdisc", "add", "dev", PrivateNetwork.LinkInside, "root", "tbf", "rate", $"{kilobits}kbit", "burst", "16kb", "latency", "400ms");
         if (!result.IsOk)

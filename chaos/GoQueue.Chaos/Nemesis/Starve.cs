@@ -17,7 +17,7 @@ internal sealed class StarveProcessor(TestBed bed, Random random) : NodeFault(be
     }
 
     public override Task<string?> VerifyEffectAsync(CancellationToken cancellationToken) =>
-        Task.FromResult(Victims[0].Group!.TimesThrottled() > before ? null : $"{Target} was never held back for the processor");
+        Task.FromResult(Victims[0].Group!.TimesThrottled() > before ? null : $"the CPU of {Target} was never throttled");
 
     protected override Task HealAsync(CancellationToken cancellationToken)
     {
@@ -57,7 +57,7 @@ internal sealed class StarveMemory(TestBed bed, Random random) : NodeFault(bed, 
             return Task.FromResult<string?>(null);
         }
 
-        string seen = $"{Target} never ran short of memory with {spare >> 10} KiB more than it holds";
+        string seen = $"{Target} never ran short of memory with a limit {spare >> 10} KiB above its usage";
         spare /= 2; // down to nothing: the next page it asks for is refused
         Bound();
         return Task.FromResult<string?>(seen);
@@ -70,7 +70,7 @@ internal sealed class StarveMemory(TestBed bed, Random random) : NodeFault(bed, 
         {
             // It may be dying still.
             await Wait.UntilAsync($"{Target} is gone", EndPatience, () => Task.FromResult(!Victims[0].Node.IsRunning), cancellationToken);
-            Bed.Note($"{Target} was ended by the system for want of memory");
+            Bed.Note($"{Target} was terminated by the OOM killer");
         }
 
         Launch(Victims[0].Node);

@@ -21,9 +21,9 @@ internal sealed class TestBed(Cluster cluster, PrivateNetwork? network, Cuts? cu
 
     public Cluster Cluster => cluster;
 
-    public PrivateNetwork Network => network ?? throw new HarnessException("this run has no network of its own");
+    public PrivateNetwork Network => network ?? throw new HarnessException("this run has no private network");
 
-    public Cuts Cuts => cuts ?? throw new HarnessException("this run has no network of its own");
+    public Cuts Cuts => cuts ?? throw new HarnessException("this run has no private network");
 
     /// <summary>Nodes that belong to the cluster from its start on, in the order of their names.</summary>
     public IReadOnlyList<Ground> Grounds => grounds;
@@ -75,7 +75,7 @@ internal sealed class TestBed(Cluster cluster, PrivateNetwork? network, Cuts? cu
             random.Shuffle(order);
             if (free.Length < count)
             {
-                throw new NothingLeftException($"{count} nodes are needed and {free.Length} are left by other faults");
+                throw new NothingLeftException($"{count} nodes are required, but only {free.Length} are unaffected by other faults");
             }
 
             Ground[] chosen =
@@ -93,7 +93,7 @@ internal sealed class TestBed(Cluster cluster, PrivateNetwork? network, Cuts? cu
     {
         lock (gate)
         {
-            return taken.Add(node) ? this[node] : throw new NothingLeftException($"another fault has {node}");
+            return taken.Add(node) ? this[node] : throw new NothingLeftException($"another fault is active on {node}");
         }
     }
 

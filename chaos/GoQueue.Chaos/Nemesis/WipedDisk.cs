@@ -30,7 +30,7 @@ internal sealed class WipedDisk(TestBed bed, Random random) : NodeFault(bed, ran
     }
 
     public override Task<string?> VerifyEffectAsync(CancellationToken cancellationToken) =>
-        Task.FromResult(Directory.Exists(Victims[0].Node.Data) ? $"the data of {Target} are still there" : null);
+        Task.FromResult(Directory.Exists(Victims[0].Node.Data) ? $"the data of {Target} still exists" : null);
 
     protected override Task HealAsync(CancellationToken cancellationToken)
     {

@@ -33,7 +33,7 @@ internal sealed class DelayEnds(TestBed bed, WorkloadPlan plan, IHistoryRecorder
 
         if (!left.IsOk)
         {
-            bed.Note($"nobody says which delayed messages are left: {left}");
+            bed.Note($"cannot list the pending delayed messages: {left}");
             return;
         }
 

@@ -82,7 +82,7 @@ internal sealed class GroupEnds(TestBed bed, WorkloadPlan plan, IHistoryRecorder
 
             if (Stopwatch.GetElapsedTime(began) > Bound)
             {
-                bed.Note($"group {name} is not done after {Bound.TotalSeconds:0} s: {group.Text}");
+                bed.Note($"group {name} has not caught up after {Bound.TotalSeconds:0} s: {group.Text}");
                 return group.Left ?? 1;
             }
         }

@@ -21,7 +21,7 @@ internal sealed record Judgement(TrialOutcome Outcome, Verdict Verdict)
     /// <summary>What belongs to the trial and is no reason for its verdict.</summary>
     public IEnumerable<string> Notes => Sent * 100 >= Outcome.DueSends * UsualSendPercent
         ? Outcome.Notes
-        : Outcome.Notes.Append($"the senders sent {Sent:N0} of the {Outcome.DueSends:N0} messages that were due at their rate: each waits for its answers, and faults and slow disks make them late");
+        : Outcome.Notes.Append($"the producers sent {Sent:N0} of the {Outcome.DueSends:N0} messages expected at their rate: each producer waits for responses, which faults and slow disks delay");
 
     private long Sent => Verdict.Operations.Where(static count => count.Operation == Operation.Send).Sum(static count => count.Invoked);
 

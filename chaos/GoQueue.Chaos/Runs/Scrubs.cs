@@ -42,7 +42,7 @@ internal static class Scrubs
 
             if (Stopwatch.GetElapsedTime(began) > Bound)
             {
-                throw new HarnessException($"the scrub of {node.Id} did not come round {RoundsToWait} times in {Bound.TotalSeconds:0} s");
+                throw new HarnessException($"the scrub of {node.Id} did not complete {RoundsToWait} passes in {Bound.TotalSeconds:0} s");
             }
 
             await Task.Delay(Look, cancellationToken);

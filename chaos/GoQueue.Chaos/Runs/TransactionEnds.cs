@@ -41,11 +41,11 @@ internal static class TransactionEnds
         try
         {
             OpenTransaction? open = (await client.Transactions.ListAsync(cancellationToken)).FirstOrDefault(one => one.Stage != TransactionStage.Empty && one.Partitions.Any(partition => partition.Topic == topic));
-            return open is null ? null : $"transaction {open.TransactionalId} is {open.Stage}, {open.Age.TotalSeconds:0} s old with a time-out of {open.Timeout.TotalSeconds:0} s";
+            return open is null ? null : $"transaction {open.TransactionalId} is {open.Stage}, {open.Age.TotalSeconds:0} s old with a timeout of {open.Timeout.TotalSeconds:0} s";
         }
         catch (GoQueueException failure)
         {
-            return $"nobody lists the transactions: {failure.Message}";
+            return $"cannot list the transactions: {failure.Message}";
         }
     }
 }

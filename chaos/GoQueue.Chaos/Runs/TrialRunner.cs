@@ -146,7 +146,7 @@ internal sealed class TrialRunner(Func<Trial, string, ITestBedMaker> makerOf, Wo
         topics.ForEach(topic => topic.Reads.Record(bed.Cluster.Nodes.Where(node => !node.IsRemote).ToDictionary(node => node.Id, node => node.Data), topic.TopicId));
         if (unread is not null)
         {
-            throw new HarnessException($"not everything could be read at the end: {unread}");
+            throw new HarnessException($"the final read was incomplete: {unread}");
         }
 
         history.Observe(Operation.Phase, new PhaseValue { Phase = RunPhase.Done });
@@ -193,7 +193,7 @@ internal sealed class TrialRunner(Func<Trial, string, ITestBedMaker> makerOf, Wo
         {
             foreach (System.Text.Json.JsonElement one in all.EnumerateArray())
             {
-                bed.Note($"event of the cluster: {one}");
+                bed.Note($"cluster event: {one}");
             }
         }
     }

@@ -37,7 +37,7 @@ public static class MessageBody
         int end = body.Length - ChecksumLength - 1;
         if (end <= 0 || body[end] != (byte)' ')
         {
-            damage = $"phantom: {body.Length} bytes that end in no checksum";
+            damage = $"phantom: {body.Length} bytes without a trailing checksum";
             return null;
         }
 
@@ -46,14 +46,14 @@ public static class MessageBody
         sum.TryFormat(expected, out _, "x8", CultureInfo.InvariantCulture);
         if (!body[(end + 1)..].SequenceEqual(expected))
         {
-            damage = $"damaged: the checksum of its {body.Length} bytes is {Encoding.ASCII.GetString(expected)}, not what it says";
+            damage = $"damaged: the checksum of its {body.Length} bytes is {Encoding.ASCII.GetString(expected)}, which differs from the stored checksum";
             return null;
         }
 
         int space = body.IndexOf((byte)' ');
         if (space is <= 0 or > 31 || !MessageId.TryParse(Encoding.ASCII.GetString(body[..space]), out MessageId id))
         {
-            damage = "phantom: the checksum is right, but it names no message";
+            damage = "phantom: the checksum is valid, but the body has no message id";
             return null;
         }
 

@@ -36,13 +36,13 @@ internal sealed class EventOrder
         if (next.Index <= lastIndex)
         {
             return next.Index == lastIndex
-                ? Refuse(ProblemKind.DuplicateIndex, next, $"index {next.Index} is there twice; the second event is not judged")
-                : Refuse(ProblemKind.OutOfOrder, next, $"index {next.Index} comes behind {lastIndex}: out of order, or two histories in one; the event is not judged");
+                ? Refuse(ProblemKind.DuplicateIndex, next, $"index {next.Index} is duplicated; the second event is ignored")
+                : Refuse(ProblemKind.OutOfOrder, next, $"index {next.Index} follows {lastIndex}: out of order, or two histories in one; the event is ignored");
         }
 
         if (next.Index != lastIndex + 1)
         {
-            Refuse(ProblemKind.Gap, next, $"indexes {lastIndex + 1} to {next.Index - 1} are missing: what happened in them is not known");
+            Refuse(ProblemKind.Gap, next, $"indexes {lastIndex + 1} to {next.Index - 1} are missing, so their events are unknown");
         }
 
         lastIndex = next.Index;
@@ -53,7 +53,7 @@ internal sealed class EventOrder
     {
         if (next.Time < lastTime)
         {
-            return Refuse(ProblemKind.TimeGoesBack, next, $"time {next.Time} is before {lastTime} of the event before; the event is not judged");
+            return Refuse(ProblemKind.TimeGoesBack, next, $"time {next.Time} is before {lastTime} of the previous event; the event is ignored");
         }
 
         lastTime = next.Time;
@@ -61,7 +61,7 @@ internal sealed class EventOrder
     }
 
     private bool CheckObservation(HistoryEvent next) =>
-        next.Type != EventType.Invoke || Refuse(ProblemKind.TwoOpen, next, $"{next.Operation.Name()} is seen, never asked; the event is not judged");
+        next.Type != EventType.Invoke || Refuse(ProblemKind.TwoOpen, next, $"{next.Operation.Name()} is an observation and cannot be invoked; the event is ignored");
 
     private bool CheckProcess(HistoryEvent next, out HistoryEvent? invocation)
     {
@@ -70,16 +70,16 @@ internal sealed class EventOrder
         {
             if (retired.Contains(next.Process))
             {
-                return Refuse(ProblemKind.ProcessNotRetired, next, $"process {next.Process} asks again after an operation whose outcome is unknown; the event is not judged");
+                return Refuse(ProblemKind.ProcessNotRetired, next, $"process {next.Process} invokes an operation after one whose outcome is unknown; the event is ignored");
             }
 
             return open.TryAdd(next.Process, next)
-                || Refuse(ProblemKind.TwoOpen, next, $"process {next.Process} asks while its operation {open[next.Process].Index} is open; the event is not judged");
+                || Refuse(ProblemKind.TwoOpen, next, $"process {next.Process} invokes an operation while its operation {open[next.Process].Index} is open; the event is ignored");
         }
 
         if (!open.TryGetValue(next.Process, out HistoryEvent? asked) || asked.Operation != next.Operation)
         {
-            return Refuse(ProblemKind.OutcomeWithoutInvocation, next, $"an outcome of {next.Operation.Name()} of process {next.Process}, which did not ask for it; the event is not judged");
+            return Refuse(ProblemKind.OutcomeWithoutInvocation, next, $"an outcome of {next.Operation.Name()} of process {next.Process} has no invocation; the event is ignored");
         }
 
         open.Remove(next.Process);

@@ -34,13 +34,13 @@ internal sealed class OperationCounter
     {
         if (Counts.All(static count => count.Invoked == 0))
         {
-            yield return "no operation was asked";
+            yield return "no operation was invoked";
             yield break;
         }
 
         foreach (OperationCount count in Counts.Where(count => count.Invoked > 0 && count.Ok < options.MinimumOk && !IsRare(count.Operation)))
         {
-            yield return $"only {count.Ok} of {count.Invoked} operations {count.Operation.Name()} were ok, at least {options.MinimumOk} are needed to say something";
+            yield return $"only {count.Ok} of {count.Invoked} operations {count.Operation.Name()} were ok; a verdict requires at least {options.MinimumOk}";
         }
 
         if (Of(Operation.Send, EventType.Ok) > 0 && recordsRead == 0 && options.NeedsFinalPhase)
@@ -50,7 +50,7 @@ internal sealed class OperationCounter
 
         if (!isDone && options.NeedsFinalPhase)
         {
-            yield return "the final phase was not completed: what is missing at the end was not looked for";
+            yield return "the final phase was not completed, so message loss was not checked";
         }
     }
 

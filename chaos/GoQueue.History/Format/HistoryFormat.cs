@@ -45,7 +45,7 @@ public static class HistoryFormat
 
         if (reader.TokenType != JsonTokenType.EndObject || reader.Read())
         {
-            throw new JsonException("expected one object and nothing behind it");
+            throw new JsonException("expected one object without trailing data");
         }
 
         return fields.ToEvent(line, number);

@@ -59,14 +59,14 @@ public sealed class HistoryReader : IDisposable
         {
             if (end is not null)
             {
-                Add(ProblemKind.WrongEnd, "there are lines behind the last one: two histories in one file? They are not judged");
+                Add(ProblemKind.WrongEnd, "lines after the end marker are ignored; the file may contain two histories");
                 yield break;
             }
 
             if (lines.IsTooLong)
             {
                 count++;
-                Add(ProblemKind.LongLine, $"longer than {lines.MaxBytes} bytes; the event is not judged");
+                Add(ProblemKind.LongLine, $"longer than {lines.MaxBytes} bytes; the event is ignored");
                 continue;
             }
 
@@ -91,7 +91,7 @@ public sealed class HistoryReader : IDisposable
     {
         if (end is null)
         {
-            Add(ProblemKind.CutOff, "the history ends without its last line: the harness was stopped, or the file was cut off; it is judged as far as it goes");
+            Add(ProblemKind.CutOff, "the history ends without its last line: the harness was stopped, or the file was cut off; only the recorded events are checked");
         }
         else if (end.Events != count)
         {
@@ -117,15 +117,15 @@ public sealed class HistoryReader : IDisposable
         }
         catch (UnknownOperationException exception)
         {
-            Add(ProblemKind.UnknownOperation, $"operation '{exception.Name}' is not known to this version; the event is not judged");
+            Add(ProblemKind.UnknownOperation, $"operation '{exception.Name}' is not known to this version; the event is ignored");
         }
         catch (Exception exception) when (exception is JsonException or FormatException or InvalidOperationException)
         {
             Add(
                 lines.IsUnended ? ProblemKind.TornEnd : ProblemKind.BrokenLine,
                 lines.IsUnended
-                    ? "the last line is torn; the event is not judged"
-                    : $"no event: {exception.Message} Torn, or written by two at once? It is not judged");
+                    ? "the last line is torn; the event is ignored"
+                    : $"invalid event: {exception.Message} The line is ignored; it may be torn or written concurrently");
         }
 
         return null;

@@ -69,7 +69,7 @@ public static partial class HistoryMutator
         }
 
         work.AppendToFinals(value.Topic, value.Partition, record);
-        return work.Done(MutationKind.Duplicate, $"{id} stands at {record.Offset} and again at the end", "L5");
+        return work.Done(MutationKind.Duplicate, $"{id} appears at {record.Offset} and again at the end", "L5");
     }
 
     private static Mutation? Swap(Work work)
@@ -89,7 +89,7 @@ public static partial class HistoryMutator
                 record.Message == one.Message ? record with { Message = other.Message, Digest = other.Digest, Key = other.Key }
                 : record.Message == other.Message ? record with { Message = one.Message, Digest = one.Digest, Key = one.Key } : record)],
         });
-        return work.Done(MutationKind.Swap, $"{one} and {other} change places", "L3", "L4");
+        return work.Done(MutationKind.Swap, $"{one} and {other} are swapped", "L3", "L4");
     }
 
     private static Mutation? SwapInPoll(Work work)
@@ -133,7 +133,7 @@ public static partial class HistoryMutator
         int other = work.Pick(partitions[send.Topic].Where(partition => partition != send.Partition));
         work.DropFromFinals(send.Topic, send.Partition!.Value, id);
         work.AppendToFinals(send.Topic, other, record);
-        return work.Done(MutationKind.MoveToPartition, $"{id} stands in partition {other} instead of {send.Partition}", "L2", "L4");
+        return work.Done(MutationKind.MoveToPartition, $"{id} appears in partition {other} instead of {send.Partition}", "L2", "L4");
     }
 
     /// <summary>In a poll or in a final read, of a message that was sent with a digest.</summary>
@@ -168,7 +168,7 @@ public static partial class HistoryMutator
 
         // Not behind a later transaction of the producer: that would be its contamination (T7), and is as wrong.
         work.AppendToFinals(send.Topic, send.Partition!.Value, send.Records[0]);
-        return work.Done(MutationKind.UnAbort, $"event {aborted.Index}: {send.Records[0].Message} of an aborted transaction is there", "T2", "T7");
+        return work.Done(MutationKind.UnAbort, $"event {aborted.Index}: {send.Records[0].Message} of an aborted transaction is visible", "T2", "T7");
     }
 
     private static Mutation? Tear(Work work)
@@ -181,7 +181,7 @@ public static partial class HistoryMutator
         }
 
         work.DropFromFinals(send.Topic, send.Partition!.Value, send.Records[0].Message!.Value);
-        return work.Done(MutationKind.Tear, $"event {committed.Index}: {send.Records[0].Message} of a committed transaction is not there", "T3");
+        return work.Done(MutationKind.Tear, $"event {committed.Index}: {send.Records[0].Message} of a committed transaction is missing", "T3");
     }
 
     private static Mutation? RefuseWhatIsThere(Work work)
@@ -194,7 +194,7 @@ public static partial class HistoryMutator
         }
 
         work.Replace(outcome, send with { Records = [.. send.Records.Select(static other => other with { Offset = null })] }, EventType.Fail, "OVERLOADED");
-        return work.Done(MutationKind.RefuseWhatIsThere, $"event {outcome.Index}: {record.Message} is refused, and there", "L6");
+        return work.Done(MutationKind.RefuseWhatIsThere, $"event {outcome.Index}: {record.Message} is rejected but stored", "L6");
     }
 
     private static Mutation? SkipInPoll(Work work)
@@ -327,6 +327,6 @@ public static partial class HistoryMutator
             work.Replace(other, other.Value, EventType.Info, "TIMEOUT");
         }
 
-        return work.Done(MutationKind.Stuck, $"event {probe.Index}: it does not work again", "L15");
+        return work.Done(MutationKind.Stuck, $"event {probe.Index}: the cluster does not recover", "L15");
     }
 }

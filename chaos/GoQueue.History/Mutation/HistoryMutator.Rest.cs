@@ -29,7 +29,7 @@ public static partial class HistoryMutator
         }
 
         work.Replace(read, read.As<ConfigValue>() with { Value = "nobody wrote this" });
-        return work.Done(MutationKind.ChangeSetting, $"event {read.Index}: a value is read that nobody wrote", "M5");
+        return work.Done(MutationKind.ChangeSetting, $"event {read.Index}: a value is read that was never written", "M5");
 
         static (string, string) Key(HistoryEvent at) => (at.As<ConfigValue>().Topic, at.As<ConfigValue>().Key);
     }
@@ -83,7 +83,7 @@ public static partial class HistoryMutator
         Delivery before = work.Ok(Operation.Receive).SelectMany(static next => next.As<ReceiveValue>().Deliveries).Last(delivery => delivery.Message == acked.Message);
         Delivery again = before with { Receipt = "again", Attempt = before.Attempt + 100, IsRedelivered = true };
         work.Replace(picked, picked.As<ReceiveValue>() with { Deliveries = [.. picked.As<ReceiveValue>().Deliveries, again] });
-        return work.Done(MutationKind.DeliverAfterAck, $"event {picked.Index}: {acked} is handed out after its ack", "Q2");
+        return work.Done(MutationKind.DeliverAfterAck, $"event {picked.Index}: {acked} is redelivered after its ack", "Q2");
     }
 
     /// <summary>Of a delivery with another before it that was answered before this one was asked for.</summary>
@@ -180,7 +180,7 @@ public static partial class HistoryMutator
         }
 
         work.Replace(cancel, cancel.Value, EventType.Ok);
-        return work.Done(MutationKind.CancelWhatIsThere, $"event {cancel.Index}: cancelled, and there", "D4");
+        return work.Done(MutationKind.CancelWhatIsThere, $"event {cancel.Index}: a cancelled message is delivered", "D4");
     }
 
     private static Mutation? SecondLeader(Work work)
@@ -193,7 +193,7 @@ public static partial class HistoryMutator
         }
 
         work.Replace(seen, seen.As<LeaderValue>() with { Leader = "another" });
-        return work.Done(MutationKind.SecondLeader, $"event {seen.Index}: another leads the same epoch", "M1");
+        return work.Done(MutationKind.SecondLeader, $"event {seen.Index}: a second node leads the same epoch", "M1");
     }
 
     private static Mutation? OtherState(Work work)

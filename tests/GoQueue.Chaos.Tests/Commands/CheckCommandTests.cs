@@ -57,14 +57,14 @@ public sealed class CheckCommandTests : IDisposable
     {
         string[] lines = Lines(Whole());
         (lines[50], lines[51]) = (lines[51], lines[50]);
-        AssertUnknown(lines, "line 52: index 49 comes behind 50");
+        AssertUnknown(lines, "line 52: index 49 follows 50");
     }
 
     [Fact]
     public void An_index_that_is_there_twice_is_counted_once()
     {
         string[] lines = Lines(Whole());
-        AssertUnknown([.. lines[..51], lines[50], .. lines[51..]], "line 52: index 49 is there twice");
+        AssertUnknown([.. lines[..51], lines[50], .. lines[51..]], "line 52: index 49 is duplicated");
     }
 
     [Fact]
@@ -81,7 +81,7 @@ public sealed class CheckCommandTests : IDisposable
         string[] other = Lines(Whole(2));
         string[] woven = [one[0], .. one.Skip(1).Take(200).Zip(other.Skip(1).Take(200)).SelectMany(static pair => new[] { pair.First, pair.Second }), .. one[201..]];
 
-        AssertUnknown(woven, "is there twice");
+        AssertUnknown(woven, "is duplicated");
     }
 
     [Fact]
@@ -89,13 +89,13 @@ public sealed class CheckCommandTests : IDisposable
     {
         string[] lines = Lines(Whole());
         lines[30] = lines[30][..(lines[30].Length / 2)] + lines[31];
-        AssertUnknown(lines, "line 31: no event");
+        AssertUnknown(lines, "line 31: invalid event");
     }
 
     [Fact]
     public void Two_files_joined_are_judged_up_to_the_end_of_the_first()
     {
-        AssertUnknown([.. Lines(Whole(1)), .. Lines(Whole(2))], "two histories in one file");
+        AssertUnknown([.. Lines(Whole(1)), .. Lines(Whole(2))], "the file may contain two histories");
     }
 
     [Fact]

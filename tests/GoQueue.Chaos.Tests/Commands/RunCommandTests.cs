@@ -20,7 +20,7 @@ public sealed class RunCommandTests : IDisposable
 
         UsageException refusal = await Assert.ThrowsAsync<UsageException>(() => new RunCommand(options).RunAsync());
 
-        Assert.Contains("give another folder with --out", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("specify another folder with --out", refusal.Message, StringComparison.Ordinal);
         Assert.Equal("kept", await File.ReadAllTextAsync(history));
     }
 }

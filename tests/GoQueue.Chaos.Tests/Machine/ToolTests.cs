@@ -10,7 +10,7 @@ public sealed class ToolTests
     {
         ToolResult result = await Tool.TryAsync("goqueue-no-such-program");
         Assert.Equal(-1, result.Code);
-        Assert.Contains("there is no goqueue-no-such-program here", result.Errors, StringComparison.Ordinal);
+        Assert.Contains("goqueue-no-such-program is not installed", result.Errors, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -74,7 +74,7 @@ public sealed class ClientHostTests : IAsyncDisposable
         System.Diagnostics.Process.GetProcessById(host.ProcessId).Kill();
         await Wait.UntilAsync("its end is seen", Patience, () => Task.FromResult(host.Mishap is not null), CancellationToken.None);
 
-        Assert.Contains("ended by itself", (await Assert.ThrowsAsync<HarnessException>(host.StopAsync)).Message, StringComparison.Ordinal);
+        Assert.Contains("exited unexpectedly", (await Assert.ThrowsAsync<HarnessException>(host.StopAsync)).Message, StringComparison.Ordinal);
         AssertIsHistory(history.Events);
     }
 

@@ -45,7 +45,7 @@ public sealed class AnomalyTests
         Assert.Equal(
             string.Join(", ", written.Expected.Order()),
             string.Join(", ", verdict.Anomalies.Select(static anomaly => anomaly.Definition.Id + (anomaly.Level == AnomalyLevel.Error || anomaly.Definition.Level == AnomalyLevel.Information ? "" : " I")).Order()));
-        Assert.DoesNotContain(verdict.Reasons, static reason => reason.Contains("not judged", StringComparison.Ordinal));
+        Assert.DoesNotContain(verdict.Reasons, static reason => reason.Contains("ignored", StringComparison.Ordinal));
         Assert.All(verdict.Anomalies, static anomaly => Assert.NotEmpty(anomaly.Evidence));
     }
 }

@@ -47,7 +47,7 @@ public sealed class ReportPageTests : IDisposable
     {
         TrialReport sound = Read(Lost()) with { Valid = Validity.True, Name = "sound" };
         Assert.Contains("Invalid: ", ReportPage.Render(Of(sound, sound with { Valid = Validity.False })), StringComparison.Ordinal);
-        Assert.Contains("Unknown: nothing wrong was found", ReportPage.Render(Of(sound, sound with { Valid = Validity.Unknown })), StringComparison.Ordinal);
+        Assert.Contains("Unknown: no violation was found", ReportPage.Render(Of(sound, sound with { Valid = Validity.Unknown })), StringComparison.Ordinal);
         Assert.Equal(Validity.Unknown, Of().Valid);
         Assert.Equal(Validity.True, Of(sound).Valid);
     }

@@ -254,7 +254,7 @@ internal sealed class ClusterRun
         Verdict verdict = world.History.Judge();
         Anomaly? worst = verdict.Errors.FirstOrDefault();
         SimulationFailure.Unless(worst is null, $"{worst?.Definition.Id}", $"the history of the clients shows it: {verdict}; {worst?.Evidence[0]}");
-        string? doubt = verdict.Reasons.FirstOrDefault(static reason => !reason.EndsWith("within the bound of the search", StringComparison.Ordinal)); // many commits without an answer fit in too many orders
+        string? doubt = verdict.Reasons.FirstOrDefault(static reason => !reason.StartsWith("the linearizability search for", StringComparison.Ordinal)); // many commits without an answer fit in too many orders
         SimulationFailure.Unless(doubt is null || world.History.Asked == 0, "harness", $"the history is none: {doubt}");
     }
 

@@ -107,7 +107,7 @@ internal sealed class Pipeline(Func<IReadOnlyList<string>> endpoints, WorkloadPl
     {
         if (fails)
         {
-            throw new InvalidOperationException("the work of a pipeline fails now and then");
+            throw new InvalidOperationException("injected pipeline failure");
         }
     }
 }

@@ -22,14 +22,14 @@ internal sealed class RaftCheck(CheckContext context) : Check(context)
             case MetadataValue { Hash: { } hash } metadata:
                 if (!states.TryAdd(metadata.Version, (hash, seen.Index)) && states[metadata.Version].Hash != hash)
                 {
-                    Report("M4", $"version {metadata.Version} of the metadata is another state on node {node}", [states[metadata.Version].Event, seen.Index]);
+                    Report("M4", $"version {metadata.Version} of the metadata differs on node {node}", [states[metadata.Version].Event, seen.Index]);
                 }
 
                 break;
             case RaftValue { Fact: RaftFact.Entry, Hash: { } hash } entry:
                 if (!entries.TryAdd((entry.Index, entry.Term), (hash, seen.Index)) && entries[(entry.Index, entry.Term)].Hash != hash)
                 {
-                    Report("M4", $"entry {entry.Index} of term {entry.Term} is another one on node {node}", [entries[(entry.Index, entry.Term)].Event, seen.Index]);
+                    Report("M4", $"entry {entry.Index} of term {entry.Term} differs on node {node}", [entries[(entry.Index, entry.Term)].Event, seen.Index]);
                 }
 
                 break;
@@ -58,7 +58,7 @@ internal sealed class RaftCheck(CheckContext context) : Check(context)
         {
             if (before is { } previous && CanMiss(previous.Voters, membership.Voters))
             {
-                Report("M7", $"voters [{string.Join(' ', previous.Voters)}] became [{string.Join(' ', membership.Voters)}] at {index}: two majorities need not meet", [previous.Event, membership.Event]);
+                Report("M7", $"voters [{string.Join(' ', previous.Voters)}] became [{string.Join(' ', membership.Voters)}] at {index}: their majorities may not overlap", [previous.Event, membership.Event]);
             }
 
             before = membership;

@@ -64,14 +64,14 @@ internal sealed class RegisterCheck(CheckContext context) : Check(context)
         SearchResult result = registers.Search(name, RegisterOperation.Unknown, Context.Options.MaxSearchSteps);
         if (result.Outcome == SearchOutcome.GaveUp)
         {
-            Context.Doubts.Add($"the order of the operations on {name} was not found within the bound of the search");
+            Context.Doubts.Add($"the linearizability search for {name} reached its limit");
         }
         else if (result.Outcome == SearchOutcome.NotLinearizable)
         {
             RegisterOperation at = registers.Of(name)[result.At];
             Report(
                 "M5",
-                $"{name} fits no order: {Words(registers, at)} where it could only be {string.Join(" or ", result.Before.Select(registers.Text))}",
+                $"{name} is not linearizable: {Words(registers, at)} where it could only be {string.Join(" or ", result.Before.Select(registers.Text))}",
                 [at.Call, at.Return]);
         }
 

@@ -72,7 +72,7 @@ internal sealed class TopicLifeCheck(CheckContext context) : Check(context)
         {
             if (dead.TryGetValue(topic.Id, out long deletion))
             {
-                Report("M6", $"topic {topic.Name} ({topic.Id}) is there, and was deleted", [deletion, seen.Index]);
+                Report("M6", $"topic {topic.Name} ({topic.Id}) exists although it was deleted", [deletion, seen.Index]);
             }
         }
 
@@ -81,7 +81,7 @@ internal sealed class TopicLifeCheck(CheckContext context) : Check(context)
         {
             if (!deletionAsked.ContainsKey(name) && !there.Contains(id))
             {
-                Report("M6", $"topic {name} ({id}) is gone, and nobody deleted it", [created, seen.Index]);
+                Report("M6", $"topic {name} ({id}) is missing although no client deleted it", [created, seen.Index]);
             }
         }
 

@@ -110,7 +110,7 @@ internal sealed class DelayCheck(CheckContext context) : Check(context)
             {
                 scheduled.WasEarly = true;
                 AnomalyLevel level = clocks.MayBeEarly(at.Time, scheduled.Due - at.Time) ? AnomalyLevel.Information : AnomalyLevel.Error;
-                Report("D1", $"{known} was there {(scheduled.Due - at.Time) / 1_000_000} ms before its time", [scheduled.Invoked, at.Index], level: level);
+                Report("D1", $"{known} was visible {(scheduled.Due - at.Time) / 1_000_000} ms before it was due", [scheduled.Invoked, at.Index], level: level);
             }
         }
     }
@@ -149,7 +149,7 @@ internal sealed class DelayCheck(CheckContext context) : Check(context)
         {
             Report(
                 "D5",
-                $"{message.Id} was due, and {(known[at].Asked - scheduled.Due) / 1_000_000} ms later the log ended at {known[at].End}, before its place {message.SeenOffset}",
+                $"{message.Id} was due, and {(known[at].Asked - scheduled.Due) / 1_000_000} ms later the log ended at {known[at].End}, before its offset {message.SeenOffset}",
                 [scheduled.AcceptedAt, known[at].Event],
                 message.SeenPartition,
                 message.SeenOffset);
@@ -164,7 +164,7 @@ internal sealed class DelayCheck(CheckContext context) : Check(context)
         bool mayBeCleaned = partition.FinalStart > 0 || (Context.IsCompacted(message.Partition) && message.Key >= 0); // delivered, and gone before anybody read it
         if (partition.WasReadFinally && !mayBeCleaned && (hasDump ? !dump.Pending.Contains(number) && isDue : isDue))
         {
-            Report("D2", $"{message.Id} was accepted, is due, and is nowhere", [scheduled.Invoked, scheduled.AcceptedAt, partition.FinalEvent], message.Partition);
+            Report("D2", $"{message.Id} was accepted and is due, but was never delivered", [scheduled.Invoked, scheduled.AcceptedAt, partition.FinalEvent], message.Partition);
         }
     }
 
@@ -182,7 +182,7 @@ internal sealed class DelayCheck(CheckContext context) : Check(context)
                 {
                     Report(
                         "D6",
-                        $"{Context.Messages[next.Key].Id} was published after {Context.Messages[earlier.Key].Id}, due at the same time, and stands before it",
+                        $"{Context.Messages[next.Key].Id} was published after {Context.Messages[earlier.Key].Id} with the same due time, but has a lower offset",
                         [earlier.Value.Invoked, next.Value.Invoked],
                         group.Key.SeenPartition,
                         Context.Messages[next.Key].SeenOffset);

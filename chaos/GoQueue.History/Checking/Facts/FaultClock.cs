@@ -83,7 +83,7 @@ internal sealed class FaultClock
 
         foreach ((string fault, string? why) in skipped.Where(fault => !effective.Contains(fault.Key) && !(areDrawn && effective.Count > 0)))
         {
-            yield return $"{fault} never took effect: there was nothing that it could happen to{(why is null ? "" : $" ({why})")}";
+            yield return $"{fault} never took effect: it had no eligible target{(why is null ? "" : $" ({why})")}";
         }
     }
 

@@ -100,7 +100,7 @@ internal sealed class AssignmentCheck(CheckContext context) : Check(context)
 
             if (!poll.ReadsAhead && committed.TryGetValue((poll.Group!, partition), out (long Offset, long Event) commit) && commit.Event < invocation.Index && polled.Records[0].Offset is { } first && first < commit.Offset)
             {
-                Report("O5", $"{poll.Member ?? "a member"} of {poll.Group} is given {first}, below the commit {commit.Offset}", [commit.Event, at.Index], partition, first);
+                Report("O5", $"{poll.Member ?? "a member"} of {poll.Group} received {first}, below the committed offset {commit.Offset}", [commit.Event, at.Index], partition, first);
             }
         }
     }
@@ -131,7 +131,7 @@ internal sealed class AssignmentCheck(CheckContext context) : Check(context)
 
             if (position.Offset is { } start && committed.TryGetValue((assignment.Group, partition), out (long Offset, long Event) commit) && start < commit.Offset)
             {
-                Report("O5", $"{assignment.Member} of {assignment.Group} is to start at {start}, below the commit {commit.Offset}", [commit.Event, at.Index], partition, start);
+                Report("O5", $"{assignment.Member} of {assignment.Group} starts at {start}, below the committed offset {commit.Offset}", [commit.Event, at.Index], partition, start);
             }
         }
     }
@@ -158,7 +158,7 @@ internal sealed class AssignmentCheck(CheckContext context) : Check(context)
             if (!since.IsTold && at.Time - since.Time > bound && Context.Faults.WasQuietFor(bound, at.Time))
             {
                 orphans[key] = since with { IsTold = true };
-                Report("O6", $"nobody in {state.Group} owns it for {(at.Time - since.Time) / 1_000_000} ms", [since.Event, at.Index], key.Item2);
+                Report("O6", $"no member of {state.Group} owned the partition for {(at.Time - since.Time) / 1_000_000} ms", [since.Event, at.Index], key.Item2);
             }
         }
     }

@@ -148,7 +148,7 @@ internal sealed class CommittedOffsetCheck(CheckContext context) : Check(context
             {
                 if (message.Partition == partition && message.AckOffset >= 0 && message.AckOffset < committed && message.Acks == SendAcks.All && !offsets.Contains(message.AckOffset))
                 {
-                    Report("O4", $"{group} is committed at {committed}, and nobody who committed was given {message.Id} at {message.AckOffset}", [message.OutcomeEvent, at], partition, message.AckOffset);
+                    Report("O4", $"{group} is committed at {committed}, but no committing consumer received {message.Id} at {message.AckOffset}", [message.OutcomeEvent, at], partition, message.AckOffset);
                 }
             }
         }
@@ -188,11 +188,11 @@ internal sealed class CommittedOffsetCheck(CheckContext context) : Check(context
             }
             else if (offset > reached)
             {
-                Report("O4", $"{key} is committed at {offset}, and nobody committed or read further than {reached}", [end], partition, offset);
+                Report("O4", $"{key} is committed at {offset}, but no consumer committed or read beyond {reached}", [end], partition, offset);
             }
             else
             {
-                Report("O1", $"{key} is committed at {offset}, which nobody committed", [end], partition, offset);
+                Report("O1", $"{key} is committed at {offset}, which no client committed", [end], partition, offset);
             }
         }
     }
@@ -215,7 +215,7 @@ internal sealed class CommittedOffsetCheck(CheckContext context) : Check(context
         SearchResult result = registers.Search(key, None, Context.Options.MaxSearchSteps);
         if (result.Outcome == SearchOutcome.GaveUp)
         {
-            Context.Doubts.Add($"the order of the commits of {key} was not found within the bound of the search");
+            Context.Doubts.Add($"the linearizability search for the commits of {key} reached its limit");
         }
         else if (result.Outcome == SearchOutcome.NotLinearizable)
         {

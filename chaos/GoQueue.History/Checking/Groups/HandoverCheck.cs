@@ -62,7 +62,7 @@ internal sealed class HandoverCheck(CheckContext context) : Check(context)
             if (holder.Member is { } other && other != told.Member && !doubtful.Contains(other) && seen.Time - heard.GetValueOrDefault(other, long.MinValue / 2) < Session - Bound
                 && Context.Faults.WasQuietFor(2 * Session, seen.Time))
             {
-                Report("O3", $"{told.Member} of {told.Group} is to read it, and {other}, which was heard of a moment ago, has not given it back", [holder.Event, seen.Index], key.Item2);
+                Report("O3", $"{told.Member} of {told.Group} was assigned the partition before the live member {other} released it", [holder.Event, seen.Index], key.Item2);
             }
 
             holders[key] = new Holder(told.Member, told.Generation, seen.Index);

@@ -11,7 +11,7 @@ internal sealed class LivenessCheck(CheckContext context) : Check(context)
     {
         if (seen.Value is PhaseValue { Phase: RunPhase.Recovered } && seen.Type != EventType.Ok)
         {
-            Report("L15", $"the cluster was not well within the bound: {seen.Error}", seen);
+            Report("L15", $"the cluster did not become healthy within the recovery limit: {seen.Error}", seen);
         }
 
         if (seen.Value is ProbeValue probe)
@@ -32,11 +32,11 @@ internal sealed class LivenessCheck(CheckContext context) : Check(context)
         {
             if (!probe.IsOk)
             {
-                Report("L15", $"it still does not take and give messages, {probe.After / 1_000_000} ms after the last fault: {probe.Error}", [probe.Event], partition);
+                Report("L15", $"publishing or consuming still fails {probe.After / 1_000_000} ms after the last fault: {probe.Error}", [probe.Event], partition);
             }
             else if (probe.After > bound)
             {
-                Report("L15", $"it took and gave messages again only {probe.After / 1_000_000} ms after the last fault", [probe.Event], partition);
+                Report("L15", $"publishing and consuming resumed only {probe.After / 1_000_000} ms after the last fault", [probe.Event], partition);
             }
         }
     }

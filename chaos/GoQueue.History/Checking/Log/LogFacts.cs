@@ -196,7 +196,7 @@ internal sealed class LogFacts(CheckContext context) : Check(context)
         long offset = record.Offset ?? -1;
         if (record.Message is not { } id || record.Damage is not null)
         {
-            Report("L7", $"the body at {offset} is none that was sent: {record.Damage ?? "it names no message"}", at, partition, offset);
+            Report("L7", $"the body at {offset} matches no sent message: {record.Damage ?? "it names no message"}", at, partition, offset);
             return;
         }
 
@@ -242,7 +242,7 @@ internal sealed class LogFacts(CheckContext context) : Check(context)
         }
 
         message.Marks |= MessageMarks.Twice;
-        string text = $"{message.Id} stands at {offset} of {Context.Partitions.Name(partition)} and at {message.SeenOffset} of {Context.Partitions.Name(message.SeenPartition)}";
+        string text = $"{message.Id} appears at {offset} of {Context.Partitions.Name(partition)} and at {message.SeenOffset} of {Context.Partitions.Name(message.SeenPartition)}";
         if (Context.IsCompacted(partition) && partition == message.SeenPartition && message.Has(MessageMarks.Idempotent) && message.SeenEvent != at.Index)
         {
             Report("L13", $"{text}: offsets were renumbered", [message.SeenEvent, at.Index], partition, offset);
@@ -302,7 +302,7 @@ internal sealed class LogFacts(CheckContext context) : Check(context)
         {
             if (message.Outcome == SendOutcome.NotSent && message.Has(MessageMarks.Seen))
             {
-                Report("L7", $"{message.Id} was read at {message.SeenOffset}, and nobody sent it", [message.SeenEvent], message.SeenPartition, message.SeenOffset);
+                Report("L7", $"{message.Id} was read at {message.SeenOffset} but never sent", [message.SeenEvent], message.SeenPartition, message.SeenOffset);
             }
         }
     }

@@ -30,7 +30,7 @@ internal sealed class LossCheck(CheckContext context) : Check(context)
 
         foreach (int partition in unread)
         {
-            Context.Doubts.Add($"{Context.Partitions.Name(partition)} took messages and was not read at the end on any replica");
+            Context.Doubts.Add($"{Context.Partitions.Name(partition)} accepted messages and was not read at the end on any replica");
         }
     }
 
@@ -40,7 +40,7 @@ internal sealed class LossCheck(CheckContext context) : Check(context)
         {
             Report(
                 "L4",
-                $"{message.Id} was acknowledged at {message.AckOffset} and stands at {message.SeenOffset} of {Context.Partitions.Name(message.SeenPartition)}",
+                $"{message.Id} was acknowledged at {message.AckOffset} but appears at {message.SeenOffset} of {Context.Partitions.Name(message.SeenPartition)}",
                 [message.OutcomeEvent, message.SeenEvent],
                 message.Partition,
                 message.AckOffset);
@@ -56,7 +56,7 @@ internal sealed class LossCheck(CheckContext context) : Check(context)
     {
         if (message.Outcome == SendOutcome.Fail && message.Kind != SendKind.Transaction && message.Has(MessageMarks.SeenCommitted))
         {
-            Report("L6", $"{message.Id} was refused, and was read at {message.SeenOffset}", [message.OutcomeEvent, message.SeenEvent], message.SeenPartition, message.SeenOffset);
+            Report("L6", $"{message.Id} was rejected but was read at {message.SeenOffset}", [message.OutcomeEvent, message.SeenEvent], message.SeenPartition, message.SeenOffset);
         }
     }
 

@@ -110,7 +110,7 @@ internal sealed class PollCheck(CheckContext context) : Check(context)
             long offset = record.Offset ?? -1;
             if (last >= 0 && offset <= last)
             {
-                Report("L8", $"one poll gave {offset} behind {last}", at, partition, offset);
+                Report("L8", $"one poll returned {offset} after {last}", at, partition, offset);
             }
             else if (last >= 0 && offset > last + 1)
             {
@@ -207,7 +207,7 @@ internal sealed class PollCheck(CheckContext context) : Check(context)
             {
                 Report(
                     gap.Rule,
-                    $"a reader went from {gap.After} to {gap.Before} and left out {Context.Messages[facts.MessageAt.Get(seen[at]) - 1].Id} at {seen[at]}",
+                    $"a reader went from {gap.After} to {gap.Before} and skipped {Context.Messages[facts.MessageAt.Get(seen[at]) - 1].Id} at {seen[at]}",
                     gap.FirstEvent == gap.LastEvent ? [gap.LastEvent] : [gap.FirstEvent, gap.LastEvent],
                     partition,
                     seen[at],

@@ -57,7 +57,7 @@ internal sealed class ProducerOrderCheck(CheckContext context) : Check(context)
                 {
                     Report(
                         "L10",
-                        $"{producers[producer]} sent what stands at {list[i].First} after what stands at {list[i - 1].Last}",
+                        $"{producers[producer]} sent the message at {list[i].First} after the message at {list[i - 1].Last}",
                         [list[i - 1].Invoked, list[i].Invoked],
                         partition,
                         list[i].First,

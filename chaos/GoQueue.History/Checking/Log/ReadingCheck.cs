@@ -45,8 +45,8 @@ internal sealed class ReadingCheck(CheckContext context) : Check(context)
         if (read * 100 < there * Context.Configuration.LeastReadPercent)
         {
             Context.Doubts.Add(
-                $"the readers had read {read * 100 / there} % of what was there for them, at least {Context.Configuration.LeastReadPercent} % are needed: "
-                + "what went wrong in the rest was not seen");
+                $"the readers had read {read * 100 / there} % of the available messages, at least {Context.Configuration.LeastReadPercent} % are needed: "
+                + "anomalies in the unread messages cannot be detected");
         }
     }
 

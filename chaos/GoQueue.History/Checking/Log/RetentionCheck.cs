@@ -67,7 +67,7 @@ internal sealed class RetentionCheck(CheckContext context) : Check(context)
         {
             Report(
                 "L13",
-                $"{message.Id} at {message.AckOffset} went before its time: the final read starts at {partition.FinalStart}",
+                $"{message.Id} at {message.AckOffset} was removed before its retention expired: the final read starts at {partition.FinalStart}",
                 [message.SentEvent, partition.FinalEvent],
                 message.Partition,
                 message.AckOffset);
@@ -87,11 +87,11 @@ internal sealed class RetentionCheck(CheckContext context) : Check(context)
             bool isNewest = Offset(message) == last;
             if (isNewest && !message.Has(MessageMarks.Final) && !message.Has(MessageMarks.Tombstone))
             {
-                Report("L13", $"{message.Id} at {last} is the newest of key {Context.Keys[message.Key]}, and gone", [message.SentEvent, partition.FinalEvent], message.Partition, last);
+                Report("L13", $"{message.Id} at {last} is the latest message of key {Context.Keys[message.Key]} but is missing", [message.SentEvent, partition.FinalEvent], message.Partition, last);
             }
             else if (!isNewest && message.Has(MessageMarks.Final) && IsDeletedAfter(message.Partition, last))
             {
-                Report("L13", $"key {Context.Keys[message.Key]} was deleted at {last}, and is there again by {message.Id}", [message.SentEvent, partition.FinalEvent], message.Partition, message.SeenOffset);
+                Report("L13", $"key {Context.Keys[message.Key]} was deleted at {last} but reappeared with {message.Id}", [message.SentEvent, partition.FinalEvent], message.Partition, message.SeenOffset);
             }
         }
     }

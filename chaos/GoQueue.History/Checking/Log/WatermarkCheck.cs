@@ -83,7 +83,7 @@ internal sealed class WatermarkCheck(CheckContext context) : Check(context)
         long acknowledged = before.Find(entry => entry.Partition == partition).Acknowledged;
         if (end <= acknowledged && before.Exists(entry => entry.Partition == partition))
         {
-            Report("L11", $"the end is {end}, and {acknowledged} had been acknowledged before it was asked for", [invocation.Index, outcome.Index], partition, end);
+            Report("L11", $"the end offset is {end}, but {acknowledged} was acknowledged before the request", [invocation.Index, outcome.Index], partition, end);
         }
     }
 
@@ -111,7 +111,7 @@ internal sealed class WatermarkCheck(CheckContext context) : Check(context)
     {
         if (now < before.Offset)
         {
-            back.Add(new Back($"process {at.Process} is told that the {what} went from {before.Offset} back to {now}", [before.Event, at.Index], partition, now.Value, before.Time, at.Time, isProved));
+            back.Add(new Back($"process {at.Process} observed that the {what} went from {before.Offset} back to {now}", [before.Event, at.Index], partition, now.Value, before.Time, at.Time, isProved));
         }
 
         return now >= before.Offset ? new Mark(now.Value, at.Index, at.Time) : before;
@@ -140,7 +140,7 @@ internal sealed class WatermarkCheck(CheckContext context) : Check(context)
         if (!since.IsTold && at.Time - since.Time > bound && Context.Faults.WasQuietFor(bound, at.Time))
         {
             stuck[partition] = since with { IsTold = true };
-            Report("T10", $"the last stable offset stands at {stable} below the end {end} for {(at.Time - since.Time) / 1_000_000} ms", [since.Event, at.Index], partition, stable);
+            Report("T10", $"the last stable offset stalled at {stable} below the end offset {end} for {(at.Time - since.Time) / 1_000_000} ms", [since.Event, at.Index], partition, stable);
         }
     }
 

@@ -95,7 +95,7 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
         {
             if (queue.StateEvent is { Value: QueueStateValue { Stuck: > 0 } state } end)
             {
-                Report("Q8", $"{state.Stuck} messages are left to {name}, and nobody was given one within the bound", [end.Index]);
+                Report("Q8", $"{state.Stuck} messages remain for {name}, but no consumer received one within the recovery limit", [end.Index]);
             }
 
             foreach ((int number, QueuedFacts message) in queue.Messages)
@@ -188,7 +188,7 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
         int partition = Context.Partitions.Number(outcome.As<ReceiveValue>().Topic, delivery.Partition);
         if (message.AckedAt >= 0 && message.AckedAt < invocation.Index)
         {
-            Report("Q2", $"{delivery.Message} was acked, and handed out again", [message.AckedAt, outcome.Index], partition, delivery.Offset);
+            Report("Q2", $"{delivery.Message} was redelivered after it was acknowledged", [message.AckedAt, outcome.Index], partition, delivery.Offset);
         }
 
         int before = 0;
@@ -204,23 +204,23 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
             long length = CheckContext.Nanos(outcome.As<ReceiveValue>().LeaseMillis);
             if (outcome.Time < lease.Invoked + lease.Length - ClockBound && lease.Answered < invocation.Time + length - ClockBound && lease.Process != outcome.Process)
             {
-                ReportUnlessForgotten("Q3", $"{delivery.Message} is leased twice at once", lease, invocation, outcome, partition, delivery.Offset);
+                ReportUnlessForgotten("Q3", $"{delivery.Message} has two concurrent leases", lease, invocation, outcome, partition, delivery.Offset);
             }
         }
 
         if (delivery.Attempt < before + 1)
         {
-            ReportUnlessForgotten("Q5", $"{delivery.Message} is handed out for the {before + 1}th time at least, and counted as {delivery.Attempt}", message.Known.MinBy(static lease => lease.Invoked), invocation, outcome, partition, delivery.Offset);
+            ReportUnlessForgotten("Q5", $"{delivery.Message} was delivered at least {before + 1} times, but its attempt number is {delivery.Attempt}", message.Known.MinBy(static lease => lease.Invoked), invocation, outcome, partition, delivery.Offset);
         }
 
         if (before > 0 && !delivery.IsRedelivered)
         {
-            ReportUnlessForgotten("Q6", $"{delivery.Message} was handed out before, and is not marked", message.Known.MinBy(static lease => lease.Invoked), invocation, outcome, partition, delivery.Offset);
+            ReportUnlessForgotten("Q6", $"{delivery.Message} was delivered before but is not marked as redelivered", message.Known.MinBy(static lease => lease.Invoked), invocation, outcome, partition, delivery.Offset);
         }
 
         if (Context.Topic(outcome.As<ReceiveValue>().Topic)?.MaxDeliveries is { } most && Math.Max(delivery.Attempt, before + 1) > most)
         {
-            Report("Q5", $"{delivery.Message} is handed out for the {Math.Max(delivery.Attempt, before + 1)}th time, at most {most} are allowed", outcome, partition, delivery.Offset);
+            Report("Q5", $"{delivery.Message} was delivered {Math.Max(delivery.Attempt, before + 1)} times, but the limit is {most}", outcome, partition, delivery.Offset);
         }
     }
 
@@ -334,7 +334,7 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
 
         if (message.DeadLetters > 0)
         {
-            places.Add(message.DeadLetters > 1 ? $"{message.DeadLetters} times a dead letter" : "a dead letter");
+            places.Add(message.DeadLetters > 1 ? $"dead-lettered {message.DeadLetters} times" : "a dead letter");
         }
 
         if (message.AckedAt >= 0 && message.RejectedAt < 0)
@@ -363,7 +363,7 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
         long due = Math.Max(last.Answered + last.Length + ClockBound, Context.Faults.QuietSince) + CheckContext.Nanos(Context.Configuration.RecoveryBoundMillis);
         if (state.Time > due && queue.LastReceive is { } receive && receive.Time > due)
         {
-            Report("Q8", $"the lease on {Id(number)} ended {(state.Time - due) / 1_000_000} ms before the bound was over, and it was not offered again", [last.Event, receive.Index]);
+            Report("Q8", $"the lease on {Id(number)} expired {(state.Time - due) / 1_000_000} ms before the recovery limit, but the message was not redelivered", [last.Event, receive.Index]);
         }
     }
 
@@ -384,7 +384,7 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
                 bool isThere = isKnown && (facts!.AckInvoked || facts.IsInQueue || facts.IsAckedInState || facts.DeadLetters > 0);
                 if (isKnown && facts is { RejectedAt: >= 0, DeadLetters: 0, AckedAt: < 0, MayBeAcked: false, IsInQueue: false } && queue.DeadLettersEvent is { } letters)
                 {
-                    Report("Q1", $"{message.Id} was rejected by {group}, and is no dead letter", [facts.RejectedAt, letters.Index], message.Partition, message.AckOffset);
+                    Report("Q1", $"{message.Id} was rejected by {group} but not dead-lettered", [facts.RejectedAt, letters.Index], message.Partition, message.AckOffset);
                 }
                 else if (queue.StateEvent is { Value: QueueStateValue { Stuck: 0 } } state && !isThere)
                 {

@@ -46,7 +46,7 @@ internal sealed class PipelineCheck(CheckContext context) : Check(context)
 
             int outputs = Context.Transactions.OutputsOf.GetValueOrDefault(number)?.Count(output => Context.Messages[output].Has(MessageMarks.Final)) ?? 0;
             string? wrong = outputs > 1 ? $"has {outputs} outputs"
-                : outputs == 0 && done.Contains((name.Topic, pipeline.Group)) ? "was done by the group and has no output"
+                : outputs == 0 && done.Contains((name.Topic, pipeline.Group)) ? "was processed by the group and has no output"
                 : !isKnown ? null
                 : offset < (committed ?? 0) && outputs == 0 ? $"lies below the committed offset {committed} and has no output"
                 : offset >= (committed ?? 0) && outputs == 1 ? $"has an output and lies above the committed offset {committed ?? 0}"

@@ -42,7 +42,7 @@ internal sealed class SequenceCheck(CheckContext context) : Check(context)
             long start = starts.GetValueOrDefault(producer)?.Where(at => at < invoked).DefaultIfEmpty(-1).Max() ?? -1;
             if (!Of(failures, producer).Exists(at => at >= start && at < invoked))
             {
-                Report("T11", $"{producer} skipped nothing and was told {error}", [invoked, answered]);
+                Report("T11", $"{producer} skipped no sequence number but received {error}", [invoked, answered]);
             }
         }
     }

@@ -107,7 +107,7 @@ internal sealed class TransactionCheck(CheckContext context) : Check(context)
                 ref MessageFacts message = ref Context.Messages[number];
                 if (message.SeenOffset >= 0 && firstOfLater.TryGetValue((transaction.Producer, message.SeenPartition), out (long Offset, int Message) later) && message.SeenOffset > later.Offset)
                 {
-                    Contaminates(ref message, $"{message.Id} stands at {message.SeenOffset}, behind {Context.Messages[later.Message].Id} of a later transaction of its producer", message.SeenEvent);
+                    Contaminates(ref message, $"{message.Id} appears at {message.SeenOffset}, after {Context.Messages[later.Message].Id} of a later transaction of its producer", message.SeenEvent);
                 }
             }
 
@@ -190,15 +190,15 @@ internal sealed class TransactionCheck(CheckContext context) : Check(context)
         long[] events = [transaction.InvokeEvent, .. transaction.EndEvent >= 0 ? [transaction.EndEvent] : Array.Empty<long>()];
         if (isCommitted && judged > 0 && there == 0)
         {
-            Report("T6", $"a transaction of {Table.Producers[transaction.Producer]} was committed, and nothing of it is there", events);
+            Report("T6", $"a transaction of {Table.Producers[transaction.Producer]} was committed, but none of its messages is visible", events);
         }
         else if (there > 0 && there < judged)
         {
-            Report("T3", $"{there} of {judged} messages of a transaction of {Table.Producers[transaction.Producer]} are there; {Context.Messages[lost].Id} is not", events);
+            Report("T3", $"{there} of {judged} messages of a transaction of {Table.Producers[transaction.Producer]} are visible; {Context.Messages[lost].Id} is not", events);
         }
         else if ((there > 0 && open > 0) || (judged > 0 && there == 0 && committed > 0))
         {
-            Report("T3", $"of a transaction of {Table.Producers[transaction.Producer]} the messages are {(there > 0 ? "" : "not ")}there, and the offsets {(there > 0 ? "not " : "")}committed", events);
+            Report("T3", $"in a transaction of {Table.Producers[transaction.Producer]}, the messages are {(there > 0 ? "" : "not ")}visible but the offsets are {(there > 0 ? "not " : "")}committed", events);
         }
     }
 

@@ -93,7 +93,7 @@ internal sealed class Charts
     {
         long most = Math.Max(1, columns.Max(static column => column.WritesOk + column.ReadsOk + column.Errors));
         double second = width.TotalSeconds;
-        Begin(page, "Operations ended per second", "<i class=\"key area-writes\"></i>writes <i class=\"key area-reads\"></i>reads <i class=\"key area-errors\"></i>refused or unknown");
+        Begin(page, "Operations completed per second", "<i class=\"key area-writes\"></i>writes <i class=\"key area-reads\"></i>reads <i class=\"key area-errors\"></i>refused or unknown");
         StringBuilder svg = new();
         svg.Append(Area("area-errors", column => column.WritesOk + column.ReadsOk + column.Errors, most));
         svg.Append(Area("area-reads", column => column.WritesOk + column.ReadsOk, most));
@@ -103,7 +103,7 @@ internal sealed class Charts
 
     private void Strips(HtmlText page)
     {
-        Begin(page, "Were writes taken?", "<i class=\"key cell-up\"></i>yes <i class=\"key cell-partly\"></i>some <i class=\"key cell-down\"></i>no <i class=\"key cell-idle\"></i>none asked");
+        Begin(page, "Write availability", "<i class=\"key cell-up\"></i>yes <i class=\"key cell-partly\"></i>some <i class=\"key cell-down\"></i>no <i class=\"key cell-idle\"></i>none asked");
         Strip(page, "all", static column => column.State);
         for (int index = 0; index < trial.Timeline.Partitions.Count; index++)
         {

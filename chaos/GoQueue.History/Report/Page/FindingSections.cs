@@ -16,7 +16,7 @@ internal static class FindingSections
         (TrialReport Trial, Anomaly Anomaly)[] broken = [.. run.Trials.SelectMany(static trial => trial.Verdict.Errors.Select(anomaly => (trial, anomaly)))];
         if (broken.Length > 0)
         {
-            page.Element("h2", "What was broken");
+            page.Element("h2", "Violations");
             HashSet<string> seen = [];
             foreach ((TrialReport trial, Anomaly anomaly) in broken.Take(MaxFindings))
             {
@@ -32,7 +32,7 @@ internal static class FindingSections
         TrialReport[] doubtful = [.. run.Trials.Where(static trial => trial.Valid == Validity.Unknown && trial.Reasons.Count > 0)];
         if (doubtful.Length > 0)
         {
-            page.Element("h2", "Why something is not known").Tag("<section class=\"card\">");
+            page.Element("h2", "Inconclusive checks").Tag("<section class=\"card\">");
             foreach (TrialReport trial in doubtful)
             {
                 page.Element("h3", trial.Name);
@@ -45,7 +45,7 @@ internal static class FindingSections
         (TrialReport Trial, Anomaly Anomaly)[] told = [.. run.Trials.SelectMany(static trial => trial.Verdict.Anomalies.Where(static anomaly => anomaly.Level == AnomalyLevel.Information).Select(anomaly => (trial, anomaly)))];
         if (told.Length > 0)
         {
-            page.Element("h2", "For information").Element("p", "Allowed by what the clients asked for; counted all the same.", "class=\"quiet\"").Tag("<div class=\"after\">");
+            page.Element("h2", "For information").Element("p", "The client settings allow these findings; they are counted for information.", "class=\"quiet\"").Tag("<div class=\"after\">");
             foreach ((TrialReport trial, Anomaly anomaly) in told.Take(MaxFindings))
             {
                 Finding(page, trial, anomaly, isOpen: false);

@@ -49,12 +49,12 @@ public static class ReportPage
 
         if (shares.Length > 0)
         {
-            Figure(page, HtmlText.Percent(shares.Average()), "of seconds took writes");
+            Figure(page, HtmlText.Percent(shares.Average()), "of seconds accepted writes");
         }
 
         if (again.Length > 0)
         {
-            Figure(page, HtmlText.Seconds(again.Order().ElementAt(again.Length / 2)), "median until every partition took writes after a fault");
+            Figure(page, HtmlText.Seconds(again.Order().ElementAt(again.Length / 2)), "median until every partition accepted writes after a fault");
         }
 
         page.Tag("</section>");
@@ -64,7 +64,7 @@ public static class ReportPage
 
     private static void Claims(HtmlText page, RunReport run)
     {
-        page.Element("h2", "What is claimed, and what this run says to it").Tag("<section class=\"card\">");
+        page.Element("h2", "Guarantees and results").Tag("<section class=\"card\">");
         foreach (Claim claim in Claim.All)
         {
             (string style, string word) = claim.StateIn(run) switch
@@ -90,7 +90,7 @@ public static class ReportPage
         page.Element("h2", "What ran").Tag("<section class=\"card\"><dl class=\"facts\">");
         Fact(page, "version", run.ProductVersion);
         Fact(page, "commit", run.Commit);
-        Fact(page, "seed", run.Seed?.ToString(System.Globalization.CultureInfo.InvariantCulture) ?? "of each trial, with it");
+        Fact(page, "seed", run.Seed?.ToString(System.Globalization.CultureInfo.InvariantCulture) ?? "listed with each trial");
         if (run.Command is { } command)
         {
             page.Element("dt", "again with").Tag("<dd>").Element("code", command).Tag("</dd>");
@@ -110,7 +110,7 @@ public static class ReportPage
                 Fact(page, name, value);
             }
 
-            Fact(page, "bound on recovery", HtmlText.Length(TimeSpan.FromMilliseconds(configuration.RecoveryBoundMillis)));
+            Fact(page, "recovery limit", HtmlText.Length(TimeSpan.FromMilliseconds(configuration.RecoveryBoundMillis)));
         }
 
         foreach (ReportFact fact in run.Machine)
@@ -145,9 +145,9 @@ public static class ReportPage
     {
         Dictionary<string, long> counts = run.Trials.SelectMany(static trial => trial.Verdict.Anomalies)
             .GroupBy(static anomaly => anomaly.Definition.Id).ToDictionary(static group => group.Key, static group => group.Sum(static anomaly => anomaly.Count));
-        page.Element("h2", "How it was judged").Tag("<section class=\"card\">")
-            .Element("p", "Every request of every client and every fault is one line of the history. A checker that knows nothing of the product reads it and looks for each of these; what it finds names its lines. A run in which too little worked, a fault took no effect, or the end could not be read is unknown, and counts as failed. Anybody can judge the file again with goqueue verify check.")
-            .Tag("<details class=\"after\"><summary>All anomalies that are looked for</summary><div class=\"scroll\"><table><thead><tr><th>Id</th><th>Name</th><th>What it is</th><th class=\"n\">Found</th></tr></thead><tbody>");
+        page.Element("h2", "Method").Tag("<section class=\"card\">")
+            .Element("p", "The history records every client request and every fault. An independent checker searches it for the anomalies below and cites the lines of each finding. If too few operations succeeded, a fault had no effect, or the final read failed, the verdict is unknown and the run counts as failed. To check the history again, run goqueue verify check.")
+            .Tag("<details class=\"after\"><summary>All checked anomalies</summary><div class=\"scroll\"><table><thead><tr><th>Id</th><th>Name</th><th>Description</th><th class=\"n\">Found</th></tr></thead><tbody>");
         foreach (AnomalyDefinition definition in AnomalyCatalog.All)
         {
             page.Tag("<tr>").Element("td", definition.Id).Element("td", definition.Name).Element("td", definition.Words)

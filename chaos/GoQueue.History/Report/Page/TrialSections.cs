@@ -26,7 +26,7 @@ internal static class TrialSections
 
         if (shown.Count < run.Trials.Count)
         {
-            page.Element("p", $"{run.Trials.Count - shown.Count} sound trials are in the table only; each has a page of its own beside its history.", "class=\"quiet after\"");
+            page.Element("p", $"{run.Trials.Count - shown.Count} valid trials appear only in the table; each has its own report next to its history.", "class=\"quiet after\"");
         }
     }
 
@@ -52,7 +52,7 @@ internal static class TrialSections
 
     private static void Table(HtmlText page, RunReport run, Dictionary<int, string> shown)
     {
-        page.Element("h2", "Trials").Tag("<section class=\"card scroll\"><table><thead><tr><th>Trial</th><th>Verdict</th><th class=\"n\">Operations</th><th class=\"n\">Faults</th><th class=\"n\">Available</th><th class=\"n\">Longest stop</th><th class=\"n\">Writes again</th><th class=\"n\">99 % within</th></tr></thead><tbody>");
+        page.Element("h2", "Trials").Tag("<section class=\"card scroll\"><table><thead><tr><th>Trial</th><th>Verdict</th><th class=\"n\">Operations</th><th class=\"n\">Faults</th><th class=\"n\">Available</th><th class=\"n\">Longest outage</th><th class=\"n\">Recovery time</th><th class=\"n\">p99 latency</th></tr></thead><tbody>");
         for (int index = 0; index < run.Trials.Count; index++)
         {
             TrialReport trial = run.Trials[index];
@@ -69,7 +69,7 @@ internal static class TrialSections
 
         page.Tag("</tbody></table></section>").Element(
             "p",
-            "Available: share of seconds in which writes were taken. Longest stop: of any one partition, around a fault. Writes again: from the end of a fault until every partition took a write, at worst. 99 % within: latency of acknowledged writes.",
+            "Available: share of seconds in which writes were accepted. Longest outage: the longest time that any partition accepted no writes around a fault. Recovery time: the longest time from the end of a fault until every partition accepted a write. p99 latency: measured on acknowledged writes.",
             "class=\"quiet after\"");
     }
 
@@ -98,7 +98,7 @@ internal static class TrialSections
             return;
         }
 
-        page.Element("h4", "Faults and recovery", "class=\"after\"").Tag("<div class=\"scroll\"><table><thead><tr><th class=\"n\">#</th><th>Fault</th><th>Of</th><th class=\"n\">From</th><th class=\"n\">Lasted</th><th class=\"n\">Longest stop of a partition</th><th class=\"n\">Writes everywhere after the end</th><th>Took effect</th></tr></thead><tbody>");
+        page.Element("h4", "Faults and recovery", "class=\"after\"").Tag("<div class=\"scroll\"><table><thead><tr><th class=\"n\">#</th><th>Fault</th><th>Target</th><th class=\"n\">Start</th><th class=\"n\">Duration</th><th class=\"n\">Longest outage of a partition</th><th class=\"n\">Recovery time</th><th>Took effect</th></tr></thead><tbody>");
         foreach (FaultReport fault in trial.Faults)
         {
             string stop = fault.LongestStop is null ? "-" : $"{HtmlText.Seconds(fault.LongestStop)} ({fault.StoppedPartition})";
@@ -111,7 +111,7 @@ internal static class TrialSections
         page.Tag("</tbody></table></div>");
         if (trial.Recovered is { } recovered)
         {
-            page.Element("p", $"The cluster said that all was well {HtmlText.Seconds(recovered)} after the last fault.", "class=\"quiet after\"");
+            page.Element("p", $"The cluster reported that it was healthy {HtmlText.Seconds(recovered)} after the last fault.", "class=\"quiet after\"");
         }
     }
 

@@ -13,10 +13,10 @@ internal static class Words
 
     public static string Headline(RunReport run) => run.Valid switch
     {
-        Validity.True => "Valid: no promise was broken",
+        Validity.True => "Valid: no guarantee was violated",
         Validity.False when Broken(run) is { Length: > 0 } broken => $"Invalid: {broken}",
-        Validity.False => "Invalid: a node ended by itself",
-        _ => "Unknown: nothing wrong was found, and not enough was seen",
+        Validity.False => "Invalid: a node exited unexpectedly",
+        _ => "Unknown: no violation was found, but the evidence is insufficient",
     };
 
     public static string Explain(RunReport run)
@@ -27,9 +27,9 @@ internal static class Words
         int doubtful = run.Trials.Count(static trial => trial.Valid == Validity.Unknown);
         return run.Valid switch
         {
-            Validity.True => $"{scope}. Everything that was acknowledged is there, once, in order, on every replica.",
-            Validity.False => $"{scope}. {Count(bad, "trial")} broke a promise{(doubtful > 0 ? $", {doubtful} could not be judged" : string.Empty)}; the evidence is below.",
-            _ => $"{scope}. {Count(doubtful, "trial")} could not be judged to the end, which counts as failed; the reasons are below.",
+            Validity.True => $"{scope}. Every acknowledged message is stored exactly once and in order on every replica.",
+            Validity.False => $"{scope}. {Count(bad, "trial")} violated a guarantee{(doubtful > 0 ? $", {doubtful} could not be checked" : string.Empty)}; the evidence is below.",
+            _ => $"{scope}. {Count(doubtful, "trial")} could not be checked completely, which counts as failed; the reasons are below.",
         };
     }
 
