@@ -31,7 +31,7 @@ internal sealed partial class DotNextCore
     {
         if (FollowQuestion.Read(call.Payload.Span) is not { } question)
         {
-            return new Error(ErrorCode.MalformedRequest, "the question for the metadata log could not be read");
+            return new Error(ErrorCode.MalformedRequest, "the metadata log request is malformed");
         }
 
         try

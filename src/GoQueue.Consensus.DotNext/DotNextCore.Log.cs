@@ -29,7 +29,7 @@ internal sealed partial class DotNextCore
     {
         if (installing is not null || start > Log.LastIndex + 1)
         {
-            answer.SetException(new IOException($"entries from {start} on do not go on from entry {Log.LastIndex}"));
+            answer.SetException(new IOException($"entries starting at {start} do not follow entry {Log.LastIndex}"));
             return;
         }
 

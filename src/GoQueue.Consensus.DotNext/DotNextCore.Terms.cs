@@ -54,7 +54,7 @@ internal sealed partial class DotNextCore
             .FirstOrDefault(candidate => MemberNames.IdOf(candidate!.Value) == id);
         if (member is null || !mayVote)
         {
-            answer.SetException(new InvalidOperationException("no vote is given to a member that is not known here"));
+            answer.SetException(new InvalidOperationException("cannot vote for an unknown member"));
             return;
         }
 

@@ -101,7 +101,7 @@ internal sealed class PeerStreams(IPeerTransport? peers, MemberId self, ILogger 
         ReadOnlyMemory<byte> piece = message.Payload.Memory;
         if (piece.Length < HeaderSize)
         {
-            return new Error(ErrorCode.MalformedRequest, "the piece of a stream could not be read");
+            return new Error(ErrorCode.MalformedRequest, "the stream chunk is malformed");
         }
 
         if (piece.Span[0] is not Version and byte theirs)
@@ -122,7 +122,7 @@ internal sealed class PeerStreams(IPeerTransport? peers, MemberId self, ILogger 
         MemberId peer = new(message.From, message.Incarnation);
         if (new Guid(piece.Span[2..18], bigEndian: true) != self.Incarnation)
         {
-            return new Error(ErrorCode.Unreachable, "the piece is for the disk that was here before");
+            return new Error(ErrorCode.Unreachable, "the stream chunk is for an earlier incarnation of this node");
         }
 
         if (!open.TryGetValue((peer, number, isOurs), out PeerStream? stream))

@@ -95,7 +95,7 @@ public sealed partial class RaftMetadataLog
     {
         if (PeerCalls.ReadProposals(call.Payload.Span) is not { } commands)
         {
-            return new Error(ErrorCode.MalformedRequest, "the proposals could not be read");
+            return new Error(ErrorCode.MalformedRequest, "the proposals are malformed");
         }
 
         foreach (ReadOnlyMemory<byte> command in commands)
@@ -141,7 +141,7 @@ public sealed partial class RaftMetadataLog
     {
         if (!PeerCalls.IsRead(call.Payload.Span))
         {
-            return new Error(ErrorCode.MalformedRequest, "the question could not be read");
+            return new Error(ErrorCode.MalformedRequest, "the query is malformed");
         }
 
         ReadRequest read = new(Now() + CallTimeout, isRemote: true);

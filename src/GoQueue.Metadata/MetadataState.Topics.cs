@@ -131,7 +131,7 @@ public sealed partial class MetadataState
         bool leads = parent.Value < before.Partitions.Count && before.Partitions[parent.Value] is { Leader: not null } image && image.LeaderEpoch == command.LeaderEpoch;
         if (!leads || ended.Length == 0)
         {
-            return Refused(ErrorCode.PreconditionFailed, $"partition {parent} of topic {before.Name} is not led in epoch {command.LeaderEpoch}, or no partition waits for its end");
+            return Refused(ErrorCode.PreconditionFailed, $"partition {parent} of topic {before.Name} has no leader in epoch {command.LeaderEpoch}, or has no pending split");
         }
 
         TopicImage after = before.With(ended, version);

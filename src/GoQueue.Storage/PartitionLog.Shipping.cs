@@ -81,7 +81,7 @@ public sealed partial class PartitionLog
 
             if (position < 0 || position >= wanted.SizeBytes)
             {
-                return new Error(ErrorCode.OffsetOutOfRange, $"the segment has {wanted.SizeBytes} bytes, {position} is not one of them");
+                return new Error(ErrorCode.OffsetOutOfRange, $"position {position} is outside the segment of {wanted.SizeBytes} bytes");
             }
 
             SharedBuffer bytes = SharedBuffer.Rent((int)Math.Min(maxBytes, wanted.SizeBytes - position));

@@ -45,7 +45,7 @@ public sealed class FetchCodecTests
             + Id + "00000000" + "00000003" + "00000000000003e8" + "00000002" + "000000000000000a" + "00000005");
         Error error = ReplicaFetchCodec.DecodeRequest(old).Error;
         Assert.Equal(ErrorCode.MalformedRequest, error.Code);
-        Assert.Contains("has version 1, this node knows 3", error.Detail, StringComparison.Ordinal);
+        Assert.Contains("has version 1; this node supports only 3", error.Detail, StringComparison.Ordinal);
     }
 
     private const string Id = "00000001000200030405060708090a0b";

@@ -62,7 +62,7 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
     }
 
     private static OperationReply Malformed(PartitionOperation operation) =>
-        OperationReply.Refused(ErrorCode.MalformedRequest, $"operation {operation.Kind} with {operation.Body.Length} bytes is not known here");
+        OperationReply.Refused(ErrorCode.MalformedRequest, $"unknown or malformed operation {operation.Kind} of {operation.Body.Length} bytes");
 
     /// <summary>The batches stand in pooled bytes, which are good until this is over: an array for each would be moved by every collection while the disk is waited for.</summary>
     private async ValueTask<OperationReply> ScheduleAsync(PartitionLoop partition, PartitionOperation operation, ProducerIdentity? transaction)
@@ -105,8 +105,8 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
 
         long[] hashes = [.. keys.Select(static key => ScheduleKeys.HashOf(key))];
         if ((keys.Select(static key => DelayHeaders.WhyNotScheduleKey(key)).FirstOrDefault(static fault => fault is not null)
-            ?? (hashes.Distinct().Count() < keys.Length ? "a schedule key stands twice in one request" : null)
-            ?? (messages.Length > 1 && messages.Any(static message => !message.Id.IsNone) ? "a message with a schedule key and an id is published alone" : null)) is { } wrong)
+            ?? (hashes.Distinct().Count() < keys.Length ? "a schedule key appears twice in one request" : null)
+            ?? (messages.Length > 1 && messages.Any(static message => !message.Id.IsNone) ? "a message with both a schedule key and a message id must be published in a separate request" : null)) is { } wrong)
         {
             return OperationReply.Refused(ErrorCode.InvalidArgument, wrong);
         }
@@ -233,7 +233,7 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
     private static Error? WhyNotOne(PartitionLoop partition, ReadOnlySpan<byte> batch) =>
         RecordBatchValidator.Validate(batch, partition.Topic.MaxMessageBytes) ?? RecordBatchValidator.ValidateRecords(batch, RecordReadLimits.Default)
             ?? (new RecordBatchHeader(batch) is { RecordCount: 1, ProducerId.IsNone: true } ? null
-                : new Error(ErrorCode.InvalidArgument, "each delayed message is a batch of its own, without a producer"));
+                : new Error(ErrorCode.InvalidArgument, "each delayed message must be a separate batch without a producer id"));
 
     private async ValueTask<OperationReply> DescribeAsync(PartitionLoop partition) =>
         partition.LeadingEpoch == LeaderEpoch.None ? OperationReply.Refused(partition.Status.WhyNotLeading)
@@ -284,7 +284,7 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
 
         if (await partition.InspectAsync(state => state.Schedule.Recurring.GetValueOrDefault(change.Id.Value)?.Name) is { IsOk: true, Value: { } schedule })
         {
-            return new Error(ErrorCode.InvalidArgument, $"this is the next run of schedule '{schedule}': delete the schedule, or leave it as it is");
+            return new Error(ErrorCode.InvalidArgument, $"this message is the next run of schedule '{schedule}' and cannot be changed; delete the schedule instead");
         }
 
         UnixMillis now = Now;
@@ -331,8 +331,8 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
         Offset end = partition.EndOffset;
         await partition.WaitForCommitAsync(new Offset(end.Value - 1), CommitWait, CancellationToken.None);
         ReplicaStatus status = partition.Status;
-        return status.LeadingEpoch != leadership ? new Error(ErrorCode.NotLeader, $"partition {partition.Partition} is not led here in epoch {leadership} any more")
-            : status.ReadableEnd < end ? new Error(ErrorCode.OutcomeUnknown, $"partition {partition.Partition} does not have enough replicas to commit what was decided")
+        return status.LeadingEpoch != leadership ? new Error(ErrorCode.NotLeader, $"this node no longer leads partition {partition.Partition} in epoch {leadership}")
+            : status.ReadableEnd < end ? new Error(ErrorCode.OutcomeUnknown, $"partition {partition.Partition} does not have enough replicas to commit the change")
             : default;
     }
 

@@ -72,14 +72,14 @@ internal readonly record struct ForwardedMessage(
         headBytes = 0;
         if (from.Length > 0 && from[0] is not (Version or FetchVersion))
         {
-            return new Error(ErrorCode.UnsupportedBatchVersion, $"a forwarded call has version {from[0]}, this node knows {Version} and {FetchVersion}");
+            return new Error(ErrorCode.UnsupportedBatchVersion, $"a forwarded request has version {from[0]}; this node supports {Version} and {FetchVersion}");
         }
 
         bool hasEpoch = from.Length > 0 && from[0] == FetchVersion;
         int fixedBytes = hasEpoch ? FixedSize + EpochSize : FixedSize;
         if (from.Length < fixedBytes || from.Length < fixedBytes + from[47])
         {
-            return new Error(ErrorCode.MalformedRequest, $"a forwarded call has {from.Length} bytes, which is less than its head");
+            return new Error(ErrorCode.MalformedRequest, $"a forwarded request of {from.Length} bytes is shorter than its header");
         }
 
         headBytes = fixedBytes + from[47];
@@ -95,6 +95,6 @@ internal readonly record struct ForwardedMessage(
             hasEpoch ? BinaryPrimitives.ReadInt32LittleEndian(from[FixedSize..]) : -1);
         bool fits = Enum.IsDefined(read.Call) && Enum.IsDefined(read.Acks) && read.Position >= 0 && read.MaxBytes >= 0 && read.WaitMillis >= 0 && read.LastEpoch >= -1
             && (!hasEpoch || read.Call == ForwardedCall.Fetch);
-        return fits ? read : new Error(ErrorCode.MalformedRequest, $"a forwarded call has fields out of their bounds: {read}");
+        return fits ? read : new Error(ErrorCode.MalformedRequest, $"a forwarded request has fields that are out of range: {read}");
     }
 }

@@ -62,7 +62,7 @@ internal readonly record struct ForwardedReply(Error Error, long First, long Sec
         headBytes = 0;
         if (from.Length < FixedSize || from[0] is not (Version or FetchVersion) || from.Length < FixedSize + BinaryPrimitives.ReadUInt16LittleEndian(from[34..]))
         {
-            return new Error(ErrorCode.Internal, $"the answer to a forwarded call cannot be read: {from.Length} bytes of version {(from.IsEmpty ? 0 : from[0])}");
+            return new Error(ErrorCode.Internal, $"the response to a forwarded request is malformed: {from.Length} bytes, version {(from.IsEmpty ? 0 : from[0])}");
         }
 
         headBytes = FixedSize + BinaryPrimitives.ReadUInt16LittleEndian(from[34..]);

@@ -127,7 +127,7 @@ internal sealed class LeaderCalls(IPeerTransport peers, ForwardingOptions option
             int batches = start + (int)result.First;
             if (result.First < 0 || batches > reply.Length)
             {
-                return OperationReply.Refused(ErrorCode.Internal, $"the answer to a forwarded operation names a body of {result.First} bytes, and has {reply.Length - start}");
+                return OperationReply.Refused(ErrorCode.Internal, $"the response to a forwarded operation declares a body of {result.First} bytes but contains {reply.Length - start}");
             }
 
             metrics.Carried(reply.Length - batches);

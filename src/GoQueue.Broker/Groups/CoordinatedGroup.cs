@@ -160,7 +160,7 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
 
         if (!round.Take(call.Member, call.Step, time).TryGet(out RoundNews? news, out Error refused))
         {
-            IsDue |= leaving.TryAdd(call.Member, "does not fit the protocols of the others");
+            IsDue |= leaving.TryAdd(call.Member, "has no protocol in common with the other members");
             return refused;
         }
 
@@ -212,8 +212,8 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
         foreach (MemberImage member in Image.Members)
         {
             Session session = sessions[member.Id.Number];
-            string? reason = time - session.Heard >= member.SessionTimeout ? $"was not heard of for {member.SessionTimeout.TotalSeconds:0.#} s"
-                : session.RevokedAt != 0 && time - session.RevokedSince >= options.RebalanceTimeout ? $"did not give back partitions within {options.RebalanceTimeout.TotalSeconds:0.#} s"
+            string? reason = time - session.Heard >= member.SessionTimeout ? $"sent no heartbeat for {member.SessionTimeout.TotalSeconds:0.#} s"
+                : session.RevokedAt != 0 && time - session.RevokedSince >= options.RebalanceTimeout ? $"did not release its revoked partitions within {options.RebalanceTimeout.TotalSeconds:0.#} s"
                 : null;
             if (reason is not null && leaving.TryAdd(member.Id.Number, reason))
             {
@@ -280,7 +280,7 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
 
             if (isSame)
             {
-                left.TryAdd(same!.Id.Number, "came back for other topics"); // a member reads the same all its life
+                left.TryAdd(same!.Id.Number, "rejoined with different topics"); // a member reads the same all its life
             }
 
             MemberImage member = join.Member with { Id = new MemberId(Image.Id, Image.NextMember + joined.Count) };

@@ -75,7 +75,7 @@ internal abstract record GroupCall(GroupId Group, long MetadataVersion)
     {
         if (bytes.Length > 0 && bytes[0] != Version)
         {
-            return new Error(ErrorCode.UnsupportedBatchVersion, $"a call to a group's coordinator has version {bytes[0]}, this node knows {Version}");
+            return new Error(ErrorCode.UnsupportedBatchVersion, $"a group coordinator request has version {bytes[0]}; this node supports {Version}");
         }
 
         FieldReader from = new(bytes);
@@ -91,7 +91,7 @@ internal abstract record GroupCall(GroupId Group, long MetadataVersion)
             Kind.Round => (from.ReadInt32(), from.ReadStep()) is (int member, { } step) ? new Round(group, version, member, step) : null,
             _ => null,
         };
-        return call is not null && from.IsAtEnd ? call : new Error(ErrorCode.MalformedRequest, $"a call to a group's coordinator of {bytes.Length} bytes cannot be read");
+        return call is not null && from.IsAtEnd ? call : new Error(ErrorCode.MalformedRequest, $"a group coordinator request of {bytes.Length} bytes is malformed");
     }
 
     private static Join ReadJoin(ref FieldReader from, GroupId group, long version)
@@ -144,6 +144,6 @@ internal readonly record struct GroupAnswer(int Member, long MetadataVersion)
     {
         FieldReader from = new(bytes);
         GroupAnswer answer = new(from.ReadInt32(), from.ReadNumber()) { News = from.IsAtEnd ? null : from.ReadNews() };
-        return from.IsAtEnd ? answer : new Error(ErrorCode.Internal, $"the answer of a group's coordinator cannot be read: {bytes.Length} bytes");
+        return from.IsAtEnd ? answer : new Error(ErrorCode.Internal, $"a group coordinator response of {bytes.Length} bytes is malformed");
     }
 }

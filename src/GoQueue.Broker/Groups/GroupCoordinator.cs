@@ -273,7 +273,7 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
         }
         catch (OperationCanceledException)
         {
-            error = new Error(ErrorCode.ShuttingDown, "this node stops");
+            error = new Error(ErrorCode.ShuttingDown, "this node is shutting down");
         }
 
         lock (gate)

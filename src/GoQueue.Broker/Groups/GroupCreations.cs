@@ -35,7 +35,7 @@ internal sealed class GroupCreations(IMetadataLog metadata, CancellationToken st
         }
         catch (OperationCanceledException)
         {
-            return new Error(ErrorCode.ShuttingDown, "this node stops");
+            return new Error(ErrorCode.ShuttingDown, "this node is shutting down");
         }
         finally
         {

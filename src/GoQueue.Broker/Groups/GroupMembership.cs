@@ -276,7 +276,7 @@ public sealed partial class GroupMembership
             }
 
             Dictionary<int, string> owners = topic.Partitions.Select(partition => group.OwnerOf(new TopicPartition(topic.Id, partition.Index)))
-                .Where(static owner => !owner.IsNobody).Select(static owner => owner.Member).Distinct().Take(RebalanceGroupCommand.MaxItems).ToDictionary(static member => member, _ => $"let go of {topic.Name} for a reset");
+                .Where(static owner => !owner.IsNobody).Select(static owner => owner.Member).Distinct().Take(RebalanceGroupCommand.MaxItems).ToDictionary(static member => member, _ => $"released {topic.Name} for an offset reset");
             if (owners.Count == 0 || RebalancePlan.Next(image, group, new MembershipChange { Left = owners }, UnixMillis.From(environment.Time)) is not { } command)
             {
                 return group;

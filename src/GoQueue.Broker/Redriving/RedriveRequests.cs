@@ -68,7 +68,7 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
             Result<long> fits = await CountAsync(seen, cancellationToken);
             if (!fits.IsOk || fits.Value != seen.Found)
             {
-                return fits.IsOk ? new Error(ErrorCode.PreconditionFailed, $"{fits.Value} letters fit plan {id} by now, not {seen.Found}: nothing was sent; look at a new plan") : fits.Error;
+                return fits.IsOk ? new Error(ErrorCode.PreconditionFailed, $"{fits.Value} messages now match plan {id} instead of {seen.Found}; nothing was redriven; create a new plan") : fits.Error;
             }
         }
 
@@ -91,7 +91,7 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
         // Another node may have made it a moment ago.
         return await environment.CatchUpAsync(cancellationToken) is { } unsure ? unsure
             : Find(id) is { } found ? found
-            : new Error(ErrorCode.UnknownJob, $"there is no redrive {id}, or it is over for so long that it was forgotten");
+            : new Error(ErrorCode.UnknownJob, $"redrive {id} does not exist, or it has finished and its record has expired");
     }
 
     public IReadOnlyList<Redrive> List() => [.. metadata.Image.Jobs.Values.Reverse().Select(Redrive.Of).OfType<Redrive>()];
@@ -161,14 +161,14 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
     }
 
     private static Error MistakeOf(TopicImage letters, RedriveChoice choice) =>
-        !DeadLetterTopic.IsOne(letters.Name) ? Wrong($"{letters.Name} is no topic of dead letters; those of it are in {DeadLetterTopic.Of(letters.Name)}, when there are any")
-        : choice.Rate is { } rate && !(rate is > 0 and <= 1e6) ? Wrong($"the rate is {rate}: use more than 0 messages a second, and a million at most")
-        : choice.Max < 1 ? Wrong("the most letters to be sent are 1 or more")
-        : choice.IsDiscard && choice.To is not null ? Wrong("letters that are discarded are sent nowhere: leave out the topic")
-        : choice.MaxRedrives < 1 ? Wrong("a letter may be sent again once at least")
-        : choice.Letters?.Count > RedriveChoice.MaxLetters ? Wrong($"{choice.Letters.Count} single letters are named, {RedriveChoice.MaxLetters} are allowed: choose them by reason, group or key")
-        : new[] { choice.Reason, choice.ReasonPart, choice.Group, choice.Key }.Any(static text => text?.Length > LongestText) ? Wrong($"a text to look for has {LongestText} characters at most")
-        : choice.Ends is { } ends && ends.Count != letters.Partitions.Count ? new Error(ErrorCode.PreconditionFailed, $"{letters.Name} has {letters.Partitions.Count} partitions and ends {ends.Count}: look at the letters again")
+        !DeadLetterTopic.IsOne(letters.Name) ? Wrong($"{letters.Name} is not a dead-letter topic; its dead-lettered messages, if any, are in {DeadLetterTopic.Of(letters.Name)}")
+        : choice.Rate is { } rate && !(rate is > 0 and <= 1e6) ? Wrong($"the rate is {rate}; it must be greater than 0 and at most 1000000 messages per second")
+        : choice.Max < 1 ? Wrong("the maximum number of messages must be at least 1")
+        : choice.IsDiscard && choice.To is not null ? Wrong("a target topic cannot be specified when messages are discarded")
+        : choice.MaxRedrives < 1 ? Wrong("the maximum number of redrives per message must be at least 1")
+        : choice.Letters?.Count > RedriveChoice.MaxLetters ? Wrong($"{choice.Letters.Count} individual messages are selected, but the limit is {RedriveChoice.MaxLetters}; filter by reason, group or key instead")
+        : new[] { choice.Reason, choice.ReasonPart, choice.Group, choice.Key }.Any(static text => text?.Length > LongestText) ? Wrong($"a filter text must have at most {LongestText} characters")
+        : choice.Ends is { } ends && ends.Count != letters.Partitions.Count ? new Error(ErrorCode.PreconditionFailed, $"{letters.Name} has {letters.Partitions.Count} partitions, but {ends.Count} end offsets were given; list the dead-lettered messages again")
         : default;
 
     private static Error Wrong(string detail) => new(ErrorCode.InvalidArgument, detail);

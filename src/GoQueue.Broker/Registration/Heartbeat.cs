@@ -38,7 +38,7 @@ internal readonly record struct Heartbeat(BrokerEpoch Epoch, long Applied, bool 
         bool isFine = bytes.Length == (clock.IsNone ? SizeWithoutClock : Size) && clock.Value <= LatestClock && bytes[0] == Version && bytes[17] <= 1;
         return isFine
             ? new Heartbeat(new BrokerEpoch(BinaryPrimitives.ReadInt64BigEndian(bytes[1..])), BinaryPrimitives.ReadInt64BigEndian(bytes[9..]), bytes[17] == 1, clock)
-            : new Error(ErrorCode.MalformedRequest, $"a heartbeat has {Size} bytes of version {Version}, this one {bytes.Length}");
+            : new Error(ErrorCode.MalformedRequest, $"expected a heartbeat of {Size} bytes and version {Version}; received {bytes.Length} bytes");
     }
 }
 
@@ -70,6 +70,6 @@ internal readonly record struct HeartbeatAnswer(bool MayStop, ClockAnswer Clock)
         ClockAnswer clock = bytes.Length == Size ? new ClockAnswer(BinaryPrimitives.ReadInt64BigEndian(bytes[SizeWithoutClock..])) : ClockAnswer.None;
         return bytes.Length is Size or SizeWithoutClock && bytes[0] == Version && bytes[1] <= 1 && clock.Value is >= -1 and <= Heartbeat.LatestClock
             ? new HeartbeatAnswer(bytes[1] == 1, clock)
-            : new Error(ErrorCode.MalformedRequest, $"the answer to a heartbeat has {Size} bytes of version {Version}, this one {bytes.Length}");
+            : new Error(ErrorCode.MalformedRequest, $"expected a heartbeat response of {Size} bytes and version {Version}; received {bytes.Length} bytes");
     }
 }

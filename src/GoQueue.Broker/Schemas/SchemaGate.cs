@@ -81,7 +81,7 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
             if (why.Code != ErrorCode.None && topic.SchemaValidation == SchemaValidation.Enforce)
             {
                 environment.Metrics.Schemas.Mismatched(1, isRefused: true);
-                return new Error(why.Code, reader.Header.RecordCount == 1 ? why.Detail : $"message {index + 1} of {reader.Header.RecordCount} in a batch, of which nothing was stored: {why.Detail}");
+                return new Error(why.Code, reader.Header.RecordCount == 1 ? why.Detail : $"message {index + 1} of {reader.Header.RecordCount} is invalid, so the whole batch was rejected: {why.Detail}");
             }
 
             if (why.Code != ErrorCode.None)
@@ -154,7 +154,7 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
             ? documents.Open(registry, schema).TryGet(out SchemaDocument? document, out Error broken)
                 ? document
                 : Mismatch($"schema {id} cannot be used: {broken.Detail}")
-            : IsNews(registry, id) ? new Error(ErrorCode.MetadataUnavailable, $"this node does not know yet whether there is a schema with the id {id}; repeat")
+            : IsNews(registry, id) ? new Error(ErrorCode.MetadataUnavailable, $"this node cannot yet determine whether schema {id} exists; retry")
             : Mismatch($"no schema has the id {id}");
     }
 

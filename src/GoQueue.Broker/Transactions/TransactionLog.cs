@@ -93,7 +93,7 @@ internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time, F
             }
             catch (ObjectDisposedException)
             {
-                decided = new Error(ErrorCode.ShuttingDown, "this node stops");
+                decided = new Error(ErrorCode.ShuttingDown, "this node is shutting down");
             }
 
             IReadOnlyList<Result<TransactionImage>>? results = decided.IsOk ? (decided.Value as MetadataOutcome.TransactionsAltered)?.Results : null;

@@ -84,10 +84,10 @@ internal sealed class CertificateCommands
             string[] reached = HostsWith(names);
             files.Issue(isNode: false, "server", reached, [CertificateUse.Server], validity);
             files.Issue(isNode: true, "node", reached, [CertificateUse.Server, CertificateUse.Client], validity);
-            Say("ca.pem", "clients: whom to trust");
-            Say("server.pem", $"the listeners of nodes reached as {string.Join(", ", reached)}");
-            Say("nodes-ca.pem", "nodes: whom to trust among themselves");
-            Say("node.pem", "nodes, to show each other");
+            Say("ca.pem", "CA certificate for clients");
+            Say("server.pem", $"server certificate for {string.Join(", ", reached)}");
+            Say("nodes-ca.pem", "CA certificate for peer connections");
+            Say("node.pem", "node certificate for peer connections");
         }
 
         foreach (string name in people)

@@ -8,7 +8,7 @@ internal static class CompletionScripts
 {
     public const string Bash = """
         # bash completion for goqueue. Load it now with:  source <(goqueue completion bash)
-        # For good:  goqueue completion bash > ~/.local/share/bash-completion/completions/goqueue
+        # To install:  goqueue completion bash > ~/.local/share/bash-completion/completions/goqueue
         _goqueue() {
             local IFS=$'\n'
             local answer line
@@ -30,7 +30,7 @@ internal static class CompletionScripts
     public const string Zsh = """
         #compdef goqueue
         # zsh completion for goqueue. Load it now with:  source <(goqueue completion zsh)
-        # For good:  goqueue completion zsh > "${fpath[1]}/_goqueue"
+        # To install:  goqueue completion zsh > "${fpath[1]}/_goqueue"
         _goqueue() {
             local answer line
             local -a items
@@ -54,7 +54,7 @@ internal static class CompletionScripts
 
     public const string Fish = """
         # fish completion for goqueue. Load it now with:  goqueue completion fish | source
-        # For good:  goqueue completion fish > ~/.config/fish/completions/goqueue.fish
+        # To install:  goqueue completion fish > ~/.config/fish/completions/goqueue.fish
         function __goqueue_complete
             set -l words (commandline -opc) (commandline -ct)
             set -l answer (command $words[1] __complete -- $words[2..-1] 2>/dev/null)

@@ -18,7 +18,7 @@ internal static class DelayText
         }
 
         TimeSpan late = TimeSpan.FromMilliseconds(Math.Max(0, message.Timestamp.ToUnixTimeMilliseconds() - dueAt));
-        return $"; it was due at {InstantText.Format(dueAt)}{Origin(message.Headers)} and came {DurationText.Format(late)} later";
+        return $"; it was due at {InstantText.Format(dueAt)}{Origin(message.Headers)} and was delivered {DurationText.Format(late)} later";
     }
 
     /// <summary>Whose it is, if it has a name.</summary>

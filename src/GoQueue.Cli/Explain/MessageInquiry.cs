@@ -21,7 +21,7 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
         isReadable = offset < range.HighWatermark;
         if (!isReadable)
         {
-            return new Finding("not yet readable", $"readers see the partition up to offset {range.HighWatermark}; what is behind that is not published, or not yet on enough replicas");
+            return new Finding("not yet readable", $"the high watermark is {range.HighWatermark}; later offsets are not written or not sufficiently replicated yet");
         }
 
         if (offset < range.LogStart)
@@ -34,19 +34,19 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
         {
             if (await client.Delayed.GetAsync(topic, partition, offset, cancel) is { } waiting)
             {
-                return new Finding("waiting", $"published at {Text(waiting.PublishedAt)} to be delivered at {Text(waiting.DeliverAt)}{DelayText.Origin(waiting.Headers)}; it gets another offset then");
+                return new Finding("waiting", $"published at {Text(waiting.PublishedAt)} to be delivered at {Text(waiting.DeliverAt)}{DelayText.Origin(waiting.Headers)}; it gets a new offset on delivery");
             }
 
             if (offset < range.LastStable && await ReadAsync(Isolation.Uncommitted) is not null)
             {
-                return new Finding("aborted", "its transaction was aborted; readers of committed messages leave it out");
+                return new Finding("aborted", "its transaction was aborted; read-committed consumers skip it");
             }
 
-            return new Finding("no message", "nothing is read at this offset: it holds a record of the broker's own, or compaction has removed the message");
+            return new Finding("no message", "this offset has no message: it holds an internal record, or compaction has removed the message");
         }
 
         return ExpiresAt(message) is { } at && at <= DateTimeOffset.UtcNow
-            ? new Finding("expired", $"its {RecordTtl.HeaderName} ended its life at {Text(at)}; readers leave it out")
+            ? new Finding("expired", $"its {RecordTtl.HeaderName} expired at {Text(at)}; consumers skip it")
             : new Finding("readable", $"published at {Text(message.Timestamp)}, leader epoch {message.LeaderEpoch}, key {message.KeyText ?? "none"}, {message.Value?.Length ?? 0} bytes, priority {PriorityText.Format(message.Priority)}{Owner(message)}{DelayText.Of(message)}");
     }
 
@@ -63,17 +63,17 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
 
         if (position.Error is { } unknown)
         {
-            return new Finding("unknown", $"the leader of the partition does not answer: {unknown}");
+            return new Finding("unknown", $"the partition leader does not respond: {unknown}");
         }
 
         if (await FindLetterAsync(name) is { } letter)
         {
             return new Finding(
                 "dead-lettered",
-                $"given up after {letter.Attempts} {(letter.Attempts == 1 ? "attempt" : "attempts")}: {letter.Reason}; the letter is at offset {letter.Message.Offset} of {letter.Message.Topic}/{letter.Message.Partition}");
+                $"dead-lettered after {letter.Attempts} {(letter.Attempts == 1 ? "attempt" : "attempts")}: {letter.Reason}; the copy is at offset {letter.Message.Offset} of {letter.Message.Topic}/{letter.Message.Partition}");
         }
 
-        return position.Committed is { } committed ? await AskGroupAsync(group, position, committed) : new Finding("not read yet", "the group has no place in this partition");
+        return position.Committed is { } committed ? await AskGroupAsync(group, position, committed) : new Finding("not read yet", "the group has no committed offset in this partition");
     }
 
     private async Task<Finding> AskGroupAsync(ConsumerGroupDescription group, ConsumerGroupPosition position, long committed)
@@ -83,7 +83,7 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
         {
             return message is not null && await client.Groups.DescribeMessageAsync(group.Name, place, offset, cancel) is { SkippedAt: { } at } skipped
                 ? new Finding("skipped", $"{(skipped.SkippedBy is { } who ? $"{who}'s" : "an")} offset reset moved the group past it at {Text(at)}")
-                : new Finding("settled", $"everything before offset {committed} is done");
+                : new Finding("settled", $"the committed offset is {committed}");
         }
 
         if (!isReadable || message is null)
@@ -93,17 +93,17 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
 
         if (position.Lag == 0)
         {
-            return new Finding("settled", "the group has nothing left to do in this partition");
+            return new Finding("settled", "the group has no lag in this partition");
         }
 
-        string refused = position.DeadLetterError is { } why ? $"; what was given up cannot be kept as a dead letter and is tried again: {why}" : string.Empty;
-        string facts = $"{position.Lag} from offset {committed} on are not done, {position.InFlight} of them in work{paused}{refused}";
+        string refused = position.DeadLetterError is { } why ? $"; dead-lettering failed and will be retried: {why}" : string.Empty;
+        string facts = $"lag {position.Lag} from offset {committed}, {position.InFlight} in flight{paused}{refused}";
         ConsumerGroupMessage one = await client.Groups.DescribeMessageAsync(group.Name, place, offset, cancel);
         return one.State switch
         {
-            ConsumerGroupMessageState.Done => new Finding("settled", $"it is done, before others; {facts}"),
-            ConsumerGroupMessageState.InWork => new Finding("in work", $"{one.Consumer ?? "a consumer"} has it{Left(one.LeaseLeft)}, attempt {one.Attempt}; {facts}"),
-            ConsumerGroupMessageState.Retrying => new Finding("waiting", $"it failed {one.Attempt} {(one.Attempt == 1 ? "time" : "times")}, and comes again from {Text(one.RetryAt ?? default)} on; {facts}"),
+            ConsumerGroupMessageState.Done => new Finding("settled", $"it was acknowledged out of order; {facts}"),
+            ConsumerGroupMessageState.InWork => new Finding("in work", $"leased to {one.Consumer ?? "a consumer"}{Left(one.LeaseLeft)}, attempt {one.Attempt}; {facts}"),
+            ConsumerGroupMessageState.Retrying => new Finding("waiting", $"it failed {one.Attempt} {(one.Attempt == 1 ? "time" : "times")} and can be redelivered from {Text(one.RetryAt ?? default)}; {facts}"),
             _ => new Finding("waiting", $"it was not delivered yet; {facts}"),
         };
     }

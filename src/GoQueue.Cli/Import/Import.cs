@@ -95,11 +95,11 @@ internal sealed class Import(Session session, GoQueueClient client, KafkaSource 
             try
             {
                 await client.Groups.CommitAsync(group, committed.ToDictionary(static at => new PartitionName(at.Topic, at.Partition.Value), at => mirror.Journal[at.Topic, at.Partition.Value].PlaceOf(at.Offset.Value)));
-                places[group] = $"goes on in {Text(committed.Count)} partitions";
+                places[group] = $"resumes in {Text(committed.Count)} partitions";
             }
             catch (GoQueueException busy) when (busy.Code is ErrorCode.FencedMember or ErrorCode.GroupNotEmpty)
             {
-                places[group] = "has members here, and its own place";
+                places[group] = "has members here and keeps its offsets";
             }
             catch (GoQueueException refused) when (refused.Code is ErrorCode.InvalidGroupName or ErrorCode.GroupTypeMismatch)
             {

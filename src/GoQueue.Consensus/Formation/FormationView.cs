@@ -37,7 +37,7 @@ public sealed record FormationView(NodeId Node, Guid Incarnation, string Host, i
         byte version = from.ReadByte();
         if (!from.IsBroken && version != Version)
         {
-            return new Error(ErrorCode.MalformedRequest, $"a formation view has version {version}, this program knows {Version}");
+            return new Error(ErrorCode.MalformedRequest, $"a formation view has version {version}; this server supports {Version}");
         }
 
         NodeId node = new(from.ReadName(MemberRules.MaxNodeIdLength));
@@ -48,6 +48,6 @@ public sealed record FormationView(NodeId Node, Guid Incarnation, string Host, i
         FormationRecord? record = from.ReadBoolean() ? FormationRecord.Read(ref from) : null;
         return from.IsAtEnd && node.Value.Length > 0
             ? new FormationView(node, incarnation, host, port, ownAttempts, record)
-            : new Error(ErrorCode.MalformedRequest, "a formation view is damaged");
+            : new Error(ErrorCode.MalformedRequest, "a formation view is corrupt");
     }
 }

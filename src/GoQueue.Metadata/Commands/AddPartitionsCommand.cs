@@ -24,14 +24,14 @@ public sealed record AddPartitionsCommand(TopicId Topic, long ExpectedVersion, I
 
         if (Added.Count is < 1 or > PartitionLayout.MaxPartitions || Narrowed.Count is < 1 or > PartitionLayout.MaxPartitions)
         {
-            return new Error(ErrorCode.InvalidPartitionCount, $"{Added.Count} partitions are added by cutting {Narrowed.Count}");
+            return new Error(ErrorCode.InvalidPartitionCount, $"cannot add {Added.Count} partitions by splitting {Narrowed.Count}");
         }
 
         for (int i = 0; i < Narrowed.Count; i++)
         {
             if (Narrowed[i].Partition.Value < 0 || (i > 0 && Narrowed[i - 1].Partition.Value >= Narrowed[i].Partition.Value))
             {
-                return new Error(ErrorCode.InvalidArgument, $"the cut partition {Narrowed[i].Partition} is out of order");
+                return new Error(ErrorCode.InvalidArgument, $"the split partition {Narrowed[i].Partition} is out of order");
             }
         }
 

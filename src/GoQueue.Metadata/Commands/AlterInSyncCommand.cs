@@ -27,7 +27,7 @@ public sealed record AlterInSyncCommand(
             && Members.All(member => !member.Epoch.IsNone);
         if (!fits)
         {
-            return new Error(ErrorCode.InvalidArgument, $"the proposed ISR of partition {Partition} does not fit together: leader {Leader}, members {string.Join(' ', Members)}");
+            return new Error(ErrorCode.InvalidArgument, $"the proposed ISR of partition {Partition} is inconsistent: leader {Leader}, members {string.Join(' ', Members)}");
         }
 
         foreach (InSyncMember member in Members)

@@ -25,6 +25,6 @@ public sealed record AlterTransactionsCommand(IReadOnlyList<TransactionChange> C
 
         return isFine && partitions <= TransactionImage.MaxPartitions
             ? null
-            : new Error(ErrorCode.InvalidArgument, $"{Changes.Count} changes of transactions with {partitions} partitions at {At} do not fit together");
+            : new Error(ErrorCode.InvalidArgument, $"{Changes.Count} transaction changes with {partitions} partitions at {At} are inconsistent");
     }
 }

@@ -18,6 +18,6 @@ public sealed record CreateGroupCommand(GroupId Id, string Name, GroupType Type,
         }
 
         bool fits = Id.Value != Guid.Empty && Enum.IsDefined(Type) && Enum.IsDefined(Assignor) && Enum.IsDefined(Start) && Enum.IsDefined(Order) && !Created.IsNone;
-        return fits ? null : new Error(ErrorCode.InvalidArgument, $"group {Name} does not fit together: {this}");
+        return fits ? null : new Error(ErrorCode.InvalidArgument, $"group {Name} is inconsistent: {this}");
     }
 }

@@ -207,7 +207,7 @@ public static partial class MetadataCommandCodec
         short version = from.ReadInt16();
         if (from.IsBroken)
         {
-            return new Error(ErrorCode.CorruptLog, $"a metadata command of {bytes.Length} bytes is cut short");
+            return new Error(ErrorCode.CorruptLog, $"a metadata command of {bytes.Length} bytes is truncated");
         }
 
         if (!Enum.IsDefined((CommandType)type))

@@ -43,7 +43,7 @@ public sealed record PartitionChange
             && Enum.IsDefined(Election)
             && AtRisk is null or { First.Value: >= 0 } && (AtRisk is not { } range || range.End >= range.First)
             && (Assignment?.Fits() ?? true);
-        return fits ? null : new Error(ErrorCode.InvalidArgument, $"the change of partition {Partition} does not fit together: {this}");
+        return fits ? null : new Error(ErrorCode.InvalidArgument, $"the change of partition {Partition} is inconsistent: {this}");
     }
 }
 

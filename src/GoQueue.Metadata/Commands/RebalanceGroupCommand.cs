@@ -43,10 +43,10 @@ public sealed record RebalanceGroupCommand(
             && AreRising(Joined.Select(member => member.Id.Number).Prepend(0));
         if (!fits)
         {
-            return new Error(ErrorCode.InvalidArgument, $"the rebalance of group {Id} does not fit together: {Left.Count} left, {Joined.Count} joined, {Topics.Count} topics, '{Reason}'");
+            return new Error(ErrorCode.InvalidArgument, $"the rebalance of group {Id} is inconsistent: {Left.Count} left, {Joined.Count} joined, {Topics.Count} topics, '{Reason}'");
         }
 
-        return Joined.Select(member => member.Id.Group == Id ? member.Validate() : new Error(ErrorCode.InvalidArgument, $"{member.Id} is of another group")).FirstOrDefault(wrong => wrong is not null)
+        return Joined.Select(member => member.Id.Group == Id ? member.Validate() : new Error(ErrorCode.InvalidArgument, $"{member.Id} belongs to another group")).FirstOrDefault(wrong => wrong is not null)
             ?? ValidateTopics();
     }
 
@@ -61,7 +61,7 @@ public sealed record RebalanceGroupCommand(
 
             if (i > 0 && Topics[i - 1].Id.CompareTo(Topics[i].Id) >= 0)
             {
-                return new Error(ErrorCode.InvalidArgument, $"topic {Topics[i].Id} is out of order or there twice");
+                return new Error(ErrorCode.InvalidArgument, $"topic {Topics[i].Id} is out of order or duplicated");
             }
         }
 
@@ -105,7 +105,7 @@ public sealed record TopicAssignment(TopicId Id, string Name, int PartitionCount
             previous = change.Partition;
         }
 
-        return fits ? null : new Error(ErrorCode.InvalidArgument, $"the assignment of topic {Name} does not fit together: {PartitionCount} partitions, {Changes.Count} changes");
+        return fits ? null : new Error(ErrorCode.InvalidArgument, $"the assignment of topic {Name} is inconsistent: {PartitionCount} partitions, {Changes.Count} changes");
     }
 }
 

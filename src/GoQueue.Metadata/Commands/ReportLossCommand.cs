@@ -18,6 +18,6 @@ public sealed record ReportLossCommand(TopicPartition Partition, LeaderEpoch Lea
             && LeaderEpoch >= LeaderEpoch.Zero
             && Range.First.Value >= 0
             && Range.End > Range.First;
-        return fits ? null : new Error(ErrorCode.InvalidArgument, $"the loss of partition {Partition} does not fit together: {this}");
+        return fits ? null : new Error(ErrorCode.InvalidArgument, $"the loss report for partition {Partition} is inconsistent: {this}");
     }
 }

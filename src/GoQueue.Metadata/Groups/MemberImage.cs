@@ -61,7 +61,7 @@ public sealed record MemberImage
 
             if (i > 0 && string.CompareOrdinal(Topics[i - 1], Topics[i]) >= 0)
             {
-                return new Error(ErrorCode.InvalidArgument, $"topic {Topics[i]} of member {Id} is out of order or there twice");
+                return new Error(ErrorCode.InvalidArgument, $"topic {Topics[i]} of member {Id} is out of order or duplicated");
             }
         }
 

@@ -51,7 +51,7 @@ internal static class SchemaRules
     {
         if (!before.TryGetSubject(command.Subject, out SubjectImage? subject) || subject.Versions.Count == 0)
         {
-            return new Error(ErrorCode.UnknownSubject, $"there is no subject '{command.Subject}'");
+            return new Error(ErrorCode.UnknownSubject, $"subject '{command.Subject}' does not exist");
         }
 
         if (before.ModeOf(subject) is SchemaMode.ReadOnly or SchemaMode.ReadOnlyOverride)
@@ -68,12 +68,12 @@ internal static class SchemaRules
         string what = command.Version == 0 ? $"subject '{command.Subject}'" : $"version {command.Version} of subject '{command.Subject}'";
         if (!command.IsPermanent && meant.All(static version => version.IsDeleted))
         {
-            return new Error(ErrorCode.SchemaDeleted, $"{what} is deleted already; delete it permanently to remove it for good");
+            return new Error(ErrorCode.SchemaDeleted, $"{what} is already soft-deleted; delete it permanently to remove it");
         }
 
         if (command.IsPermanent && meant.Any(static version => !version.IsDeleted))
         {
-            return new Error(ErrorCode.SchemaNotDeleted, $"{what} is in use; delete it first, then permanently");
+            return new Error(ErrorCode.SchemaNotDeleted, $"{what} must be soft-deleted before it can be deleted permanently");
         }
 
         if (StillNeeded(before, command) is { } user)
@@ -90,7 +90,7 @@ internal static class SchemaRules
         bool isEmpty = command.Subject.Length == 0 ? before.SchemaCount == 0 : subject is null or { Versions.Count: 0 };
         if (command.Setting == SchemaSetting.Mode && command.Value == (int)SchemaMode.Import && !isEmpty && !command.IsForced)
         {
-            return new Error(ErrorCode.SchemaReadOnly, "there are schemas already, whose ids could clash with imported ones; delete them permanently, or ask with force=true");
+            return new Error(ErrorCode.SchemaReadOnly, "existing schema ids could conflict with imported ids; delete the schemas permanently, or set force=true");
         }
 
         if (command.Subject.Length == 0)
@@ -139,8 +139,8 @@ internal static class SchemaRules
         if ((command.Id > 0) != (mode == SchemaMode.Import))
         {
             return new Error(ErrorCode.SchemaReadOnly, mode == SchemaMode.Import
-                ? $"subject '{subject.Name}' is in mode IMPORT: name the id that the schema has elsewhere"
-                : $"subject '{subject.Name}' is in mode {mode.ToString().ToUpperInvariant()}: schemas bring their ids along in mode IMPORT only");
+                ? $"subject '{subject.Name}' is in mode IMPORT; specify the schema id from the source registry"
+                : $"subject '{subject.Name}' is in mode {mode.ToString().ToUpperInvariant()}; a schema id can only be specified in mode IMPORT");
         }
 
         if (subject.Revision != command.ExpectedRevision)
@@ -162,7 +162,7 @@ internal static class SchemaRules
         {
             if (!before.TryGetSubject(reference.Subject, out SubjectImage? other) || other.Find(reference.Version) is not { IsDeleted: false })
             {
-                return new Error(ErrorCode.InvalidSchema, $"the schema references version {reference.Version} of subject '{reference.Subject}', which there is not");
+                return new Error(ErrorCode.InvalidSchema, $"the schema references version {reference.Version} of subject '{reference.Subject}', which does not exist");
             }
         }
 
@@ -203,9 +203,9 @@ internal static class SchemaRules
         return (after, [.. meant.Select(static version => version.Version)]);
     }
 
-    private static Error ReadOnly(string subject) => new(ErrorCode.SchemaReadOnly, $"subject '{subject}' is read-only; its mode, or that of the registry, says so");
+    private static Error ReadOnly(string subject) => new(ErrorCode.SchemaReadOnly, $"subject '{subject}' is read-only because of its mode or the mode of the registry");
 
     private static Error TooMany() => new(
         ErrorCode.SchemaTooLarge,
-        $"the registry has room for {SchemaRegistry.MaxSubjects} subjects, {SchemaRegistry.MaxVersions} versions of each, {SchemaRegistry.MaxSchemas} schemas and {SchemaRegistry.MaxTextLength >> 20} Mi characters; delete some permanently");
+        $"the registry is limited to {SchemaRegistry.MaxSubjects} subjects, {SchemaRegistry.MaxVersions} versions per subject, {SchemaRegistry.MaxSchemas} schemas and {SchemaRegistry.MaxTextLength >> 20} Mi characters; delete unused schemas permanently");
 }

@@ -133,7 +133,7 @@ internal static class MetadataSnapshotCodec
         if (from.IsBroken || version < 0 || nextProducerId.IsNone || (clusterId.Length > 0 && ClusterName.Validate(clusterId, "cluster id") is not null)
             || new SetReassignmentRateCommand(reassignmentRate).Validate() is not null)
         {
-            return Corrupt("its first fields are cut short or out of bounds");
+            return Corrupt("its first fields are truncated or out of bounds");
         }
 
         Dictionary<string, NodeId> nodes = [];
@@ -141,7 +141,7 @@ internal static class MetadataSnapshotCodec
         EventHistory? events = isV1 ? EventHistory.Empty : from.ReadEvents(nodes, version);
         if (brokers is null || events is null)
         {
-            return Corrupt("its brokers or events are cut short, out of order or out of bounds");
+            return Corrupt("its brokers or events are truncated, out of order or out of bounds");
         }
 
         if (!ReadTopics(ref from, nodes, version, reassignmentTotal, format).TryGet(out TopicRegistry? topics, out Error refused))
@@ -152,55 +152,55 @@ internal static class MetadataSnapshotCodec
         GroupRegistry? groups = format < 3 ? GroupRegistry.Empty : from.ReadGroups(version);
         if (groups is null)
         {
-            return Corrupt("its consumer groups are cut short, out of order or out of bounds");
+            return Corrupt("its consumer groups are truncated, out of order or out of bounds");
         }
 
         TransactionRegistry? transactions = format < 5 ? TransactionRegistry.Empty : from.ReadTransactions(nextProducerId, haveCreators: format >= 6);
         if (transactions is null)
         {
-            return Corrupt("its transactions are cut short, out of order or out of bounds");
+            return Corrupt("its transactions are truncated, out of order or out of bounds");
         }
 
         SettingRegistry? settings = format < 5 ? SettingRegistry.Empty : from.ReadStoredSettings();
         if (settings is null)
         {
-            return Corrupt("its settings are cut short, out of order or out of bounds");
+            return Corrupt("its settings are truncated, out of order or out of bounds");
         }
 
         SchemaRegistry? schemas = format < 5 ? SchemaRegistry.Empty : from.ReadSchemas(version);
         if (schemas is null)
         {
-            return Corrupt("its schemas are cut short, out of order or out of bounds");
+            return Corrupt("its schemas are truncated, out of order or out of bounds");
         }
 
         AccessRegistry? access = format < 5 ? AccessRegistry.Empty : from.ReadAccess();
         if (access is null)
         {
-            return Corrupt("its keys and rules are cut short, out of order or out of bounds");
+            return Corrupt("its API keys and ACLs are truncated, out of order or out of bounds");
         }
 
         TenantRegistry? tenants = format < 5 ? TenantRegistry.Empty : from.ReadTenants();
         if (tenants is null)
         {
-            return Corrupt("its tenants are cut short, out of order or out of bounds");
+            return Corrupt("its tenants are truncated, out of order or out of bounds");
         }
 
         QuotaRegistry? quotas = format < 5 ? QuotaRegistry.Empty : from.ReadQuotas();
         if (quotas is null)
         {
-            return Corrupt("its quotas are cut short, out of order or out of bounds");
+            return Corrupt("its quotas are truncated, out of order or out of bounds");
         }
 
         DeletedTopics? deletedTopics = format < 5 ? DeletedTopics.None : from.ReadDeletedTopics(nodes, version, format, topics);
         if (deletedTopics is null)
         {
-            return Corrupt("its deleted topics are cut short, out of order or out of bounds");
+            return Corrupt("its deleted topics are truncated, out of order or out of bounds");
         }
 
         ImmutableSortedDictionary<long, JobImage>? jobs = format < 5 ? ImmutableSortedDictionary<long, JobImage>.Empty : from.ReadJobs(version);
         if (jobs is null)
         {
-            return Corrupt("its jobs are cut short, out of order or out of bounds");
+            return Corrupt("its jobs are truncated, out of order or out of bounds");
         }
 
         byte level = format <= FirstLevelVersion ? FormatLevel.First : format < Version ? FormatLevel.One : from.ReadByte();
@@ -237,7 +237,7 @@ internal static class MetadataSnapshotCodec
             DeletedTopics = deletedTopics,
             Jobs = jobs,
         };
-        return format < 5 || VersionOf(image) == format ? image : Corrupt($"it is written as version {format} without need");
+        return format < 5 || VersionOf(image) == format ? image : Corrupt($"it uses version {format} although its content requires an older version");
     }
 
     private static Result<TopicRegistry> ReadTopics(ref FieldReader from, Dictionary<string, NodeId> nodes, long version, int reassignmentTotal, byte format)
@@ -251,17 +251,17 @@ internal static class MetadataSnapshotCodec
             TopicImage? topic = isV1 ? from.ReadTopicV1(nodes) : from.ReadTopic(nodes, format);
             if (topic is null)
             {
-                return Corrupt($"topic {i} of {count} is cut short");
+                return Corrupt($"topic {i} of {count} is truncated");
             }
 
             if (topic.FindFault(version) is { } fault)
             {
-                return Corrupt($"topic {i} of {count} breaks a rule: {fault}");
+                return Corrupt($"topic {i} of {count} is invalid: {fault}");
             }
 
             if (string.CompareOrdinal(previous, topic.Name) >= 0 || !topics.TryAdd(topic))
             {
-                return Corrupt($"topic {topic.Name} is out of order or there twice");
+                return Corrupt($"topic {topic.Name} is out of order or duplicated");
             }
 
             previous = topic.Name;
@@ -275,7 +275,7 @@ internal static class MetadataSnapshotCodec
             TopicId id = from.ReadTopicId();
             if (when > version || TopicIds.Validate(id) is not null || !topics.TryAddDeleted(new TopicVersion(when, id)))
             {
-                return Corrupt($"the deleted topic {id} is there twice or out of order");
+                return Corrupt($"the deleted topic {id} is out of order or duplicated");
             }
         }
 

@@ -96,7 +96,7 @@ public sealed record PartitionImage
         }
 
         return LastKnownLeader is { } last && (Leader is not null || !Replicas.Contains(last))
-            ? $"its last known leader {last} is no replica, or {Leader} leads"
+            ? $"its last known leader {last} is not a replica, or {Leader} is the leader"
             : null;
     }
 

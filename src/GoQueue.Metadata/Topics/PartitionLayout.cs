@@ -53,7 +53,7 @@ public static class PartitionLayout
             PartitionImage partition = partitions[i];
             if (partition.Index.Value != firstIndex + i)
             {
-                return new Error(ErrorCode.InvalidArgument, $"partition {partition.Index} stands at place {firstIndex + i}");
+                return new Error(ErrorCode.InvalidArgument, $"partition {partition.Index} is at index {firstIndex + i}");
             }
 
             foreach (NodeId node in partition.Replicas)
@@ -66,7 +66,7 @@ public static class PartitionLayout
 
             if (partition.FindFault() is { } fault)
             {
-                return new Error(ErrorCode.InvalidArgument, $"partition {partition.Index} does not fit together: {fault}");
+                return new Error(ErrorCode.InvalidArgument, $"partition {partition.Index} is inconsistent: {fault}");
             }
         }
 

@@ -25,7 +25,7 @@ internal static class SnapshotReader
 
         if (version is not (SnapshotLayout.Version or SnapshotLayout.ProducersOnly))
         {
-            return Corrupt($"it has format version {version}, this program knows {SnapshotLayout.Version}");
+            return Corrupt($"it has format version {version}; this server supports {SnapshotLayout.Version}");
         }
 
         if (checksum != Crc32C.Compute(snapshot[SnapshotLayout.ChecksummedFrom..]))
@@ -36,13 +36,13 @@ internal static class SnapshotReader
         if (version == SnapshotLayout.ProducersOnly)
         {
             into.ExpectSections(at, Offset.None); // who wrote it knew no state records, and there were none
-            return into.TryTakeSection(ProducerPart.SectionNumber, ProducerSection.WithAppendTimes, at, reader.ReadRest()) ? null : Corrupt("its producers break a rule");
+            return into.TryTakeSection(ProducerPart.SectionNumber, ProducerSection.WithAppendTimes, at, reader.ReadRest()) ? null : Corrupt("its producer state is invalid");
         }
 
         Offset firstUnknown = new(reader.ReadInt64());
         if (firstUnknown < Offset.None || firstUnknown >= at)
         {
-            return Corrupt($"it ends at {at} and speaks of a record at {firstUnknown}");
+            return Corrupt($"it ends at {at} but refers to a record at {firstUnknown}");
         }
 
         into.ExpectSections(at, firstUnknown);
@@ -55,13 +55,13 @@ internal static class SnapshotReader
             ReadOnlySpan<byte> section = reader.ReadBlob(int.MaxValue);
             if (reader.IsBroken || number <= previous || foldedTo > at || !into.TryTakeSection(number, sectionVersion, foldedTo, section))
             {
-                return Corrupt($"section {number}, version {sectionVersion}, is cut short, breaks a rule, or is of a later version");
+                return Corrupt($"section {number}, version {sectionVersion}, is truncated, invalid or from a newer version");
             }
 
             previous = number;
         }
 
-        return reader.IsAtEnd ? null : Corrupt("its sections do not fill it");
+        return reader.IsAtEnd ? null : Corrupt("its sections do not match its length");
     }
 
     private static Error Corrupt(string why) => new(ErrorCode.CorruptLog, "the partition snapshot cannot be used: " + why);

@@ -106,5 +106,5 @@ public static class CatchUpCodec
         return partition;
     }
 
-    private static Error Malformed(string what) => new(ErrorCode.MalformedRequest, $"the catch-up {what} is not of a version and form known here");
+    private static Error Malformed(string what) => new(ErrorCode.MalformedRequest, $"the catch-up {what} is malformed or has an unsupported version");
 }

@@ -131,5 +131,5 @@ public static class PendingFetchCodec
         return file;
     }
 
-    private static Error Malformed(string what) => new(ErrorCode.MalformedRequest, $"the {what} of long-pending state is not of a version and form known here");
+    private static Error Malformed(string what) => new(ErrorCode.MalformedRequest, $"the pending-state {what} is malformed or has an unsupported version");
 }

@@ -68,7 +68,7 @@ public static class ReplicaFetchCodec
         byte version = from.ReadByte();
         if (version != RequestVersion)
         {
-            return new Error(ErrorCode.MalformedRequest, $"a replica fetch request has version {version}, this node knows {RequestVersion} only");
+            return new Error(ErrorCode.MalformedRequest, $"a replica fetch request has version {version}; this node supports only {RequestVersion}");
         }
 
         byte flags = from.ReadByte();
@@ -191,5 +191,5 @@ public static class ReplicaFetchCodec
         return bytes.Length == dataStart + dataBytes ? new ReplicaFetchResponse((ErrorCode)error, session, sequence, entries) : Malformed("response");
     }
 
-    private static Error Malformed(string what) => new(ErrorCode.MalformedRequest, $"the replica fetch {what} is not of a version and form known here");
+    private static Error Malformed(string what) => new(ErrorCode.MalformedRequest, $"the replica fetch {what} is malformed or has an unsupported version");
 }

@@ -153,5 +153,5 @@ public static class SegmentFetchCodec
         return manifest.BaseOffset.Value >= 0 && manifest.EndOffset > manifest.BaseOffset && manifest.SizeBytes is > 0 and <= MaxSegmentBytes;
     }
 
-    private static Error Malformed(string what) => new(ErrorCode.MalformedRequest, $"the segment {what} is not of a version and form known here, or damaged");
+    private static Error Malformed(string what) => new(ErrorCode.MalformedRequest, $"the segment {what} is corrupt or has an unsupported version");
 }

@@ -58,7 +58,7 @@ public static class StateFetchCodec
         bool isKnown = from.ReadByte() == RequestVersion & from.ReadByte() == State;
         StateFetchRequest request = new(from.ReadPartition(), new LeaderEpoch(from.ReadInt32()), new BrokerEpoch(from.ReadInt64()), new Offset(from.ReadInt64()), from.ReadInt64(), from.ReadInt32());
         bool isSane = request.Partition.Partition.Value >= 0 && request.LeaderEpoch.Value >= 0 && request.BrokerEpoch.Value >= 0 && request.At.Value >= -1 && request.Position >= 0 && request.MaxBytes > 0;
-        return isKnown && isSane && bytes.Length == RequestSize ? request : new Error(ErrorCode.MalformedRequest, "the state fetch request is not of a version and form known here");
+        return isKnown && isSane && bytes.Length == RequestSize ? request : new Error(ErrorCode.MalformedRequest, "the state fetch request is malformed or has an unsupported version");
     }
 
     /// <summary>The head and the bytes behind it, of which it gets the checksum. The caller owns the buffer.</summary>
@@ -91,6 +91,6 @@ public static class StateFetchCodec
         bool hasEpoch = epochBefore.Value >= 0 && epochBeganAt.Value >= 0 && epochBeganAt < logStart;
         bool isSound = isKnown && (hasEpoch || (epochBefore == LeaderEpoch.None && epochBeganAt.IsNone)) && bytes.Length >= ResponseHead && response.LogStart.Value >= 0 && response.At >= response.LogStart
             && response.TotalBytes >= bytes.Length - ResponseHead && Crc32C.Compute(bytes[ResponseHead..]) == response.Checksum;
-        return isSound ? response : new Error(ErrorCode.MalformedRequest, "the state fetch response is not of a version and form known here, or damaged");
+        return isSound ? response : new Error(ErrorCode.MalformedRequest, "the state fetch response is corrupt or has an unsupported version");
     }
 }

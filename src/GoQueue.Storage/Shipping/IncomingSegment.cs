@@ -101,7 +101,7 @@ public sealed class IncomingSegment : IDisposable
             LeaderEpoch epoch = epochs is [.., EpochStart last] ? last.Epoch : LeaderEpoch.Zero;
             if (header.BaseOffset < next || header.NextOffset > Described.EndOffset || header.LeaderEpoch < epoch || header.LeaderEpoch > newest)
             {
-                return Corrupt($"batch {header.BaseOffset} of epoch {header.LeaderEpoch} follows {next} of epoch {epoch} in the leadership {newest}");
+                return Corrupt($"batch {header.BaseOffset} of epoch {header.LeaderEpoch} follows {next} of epoch {epoch} in leader epoch {newest}");
             }
 
             if (epochs.Count == 0 || header.LeaderEpoch > epoch)

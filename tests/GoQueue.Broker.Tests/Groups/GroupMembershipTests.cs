@@ -38,7 +38,7 @@ public sealed class GroupMembershipTests
         nodes.Context.For(TimeSpan.FromSeconds(26));
         Assert.Equal(2, steady.Owned.Count);
         nodes.Until(() => steady.Owned.Count == 4, 8000, "the other one takes over");
-        Assert.Contains("was not heard of for 30 s", nodes.Group("billing").LastRebalance, StringComparison.Ordinal);
+        Assert.Contains("sent no heartbeat for 30 s", nodes.Group("billing").LastRebalance, StringComparison.Ordinal);
 
         paused.IsFrozen = false;
         nodes.Until(() => paused.Member is not null && paused.Member != before && paused.Owned.Count == 2, 4000, "it joins again");
@@ -92,7 +92,7 @@ public sealed class GroupMembershipTests
 
         Assert.Empty(waiting.Owned);
         nodes.Until(() => waiting.Owned.Count == 2, 2000, "everything goes to the one that waits");
-        Assert.Contains("did not give back partitions within 10 s", nodes.Group("billing").LastRebalance, StringComparison.Ordinal);
+        Assert.Contains("did not release its revoked partitions within 10 s", nodes.Group("billing").LastRebalance, StringComparison.Ordinal);
     }
 
     [Fact]

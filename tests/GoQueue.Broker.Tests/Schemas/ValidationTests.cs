@@ -31,7 +31,7 @@ public sealed class ValidationTests
 
         Assert.True(named.IsOk && framed.IsOk, named.Error.Detail + framed.Error.Detail);
         Assert.Equal(ErrorCode.SchemaMismatch, wrong.Error.Code);
-        Assert.Equal($"message 2 of 2 in a batch, of which nothing was stored: /id: string found, integer expected (schema {id})", wrong.Error.Detail);
+        Assert.Equal($"message 2 of 2 is invalid, so the whole batch was rejected: /id: string found, integer expected (schema {id})", wrong.Error.Detail);
         Assert.Equal(new Offset(2), (await broker.OffsetsAsync(partition)).HighWatermark);
     }
 

@@ -96,7 +96,7 @@ public sealed class DelayedTests(RunningBroker broker) : IClassFixture<RunningBr
         Assert.Equal(0, (await broker.RunAsync("schedule", "create", topic, "pulse", "--every", "1s", "-m", "ping")).Code);
         string message = (await broker.RunAsync("consume", topic, "--from-beginning", "--follow", "--max", "1", "-o", "json")).Text;
         string offset = JsonDocument.Parse(message).RootElement.GetProperty("offset").GetRawText();
-        Assert.Contains("by schedule pulse and came", (await broker.RunAsync("message", "explain", topic, "0", offset, "-o", "json")).Text, StringComparison.Ordinal);
+        Assert.Contains("by schedule pulse and was delivered", (await broker.RunAsync("message", "explain", topic, "0", offset, "-o", "json")).Text, StringComparison.Ordinal);
 
         JsonElement stats = JsonDocument.Parse((await broker.RunAsync("delayed", "stats", topic, "-o", "json")).Text).RootElement;
         Assert.Equal(2, stats.GetProperty("pending").GetInt64());

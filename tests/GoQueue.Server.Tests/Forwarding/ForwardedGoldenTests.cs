@@ -67,10 +67,10 @@ public sealed class ForwardedGoldenTests
         byte[] later = Convert.FromHexString("03" + Fetch1[2..] + "03000000" + "6162");
         Error error = ForwardedMessage.Read(later, out _).Error;
         Assert.Equal(ErrorCode.UnsupportedBatchVersion, error.Code);
-        Assert.Contains("has version 3, this node knows 1 and 2", error.Detail, StringComparison.Ordinal);
+        Assert.Contains("has version 3; this node supports 1 and 2", error.Detail, StringComparison.Ordinal);
         using SharedBuffer reply = ForwardedReply.Refused(new Error(ErrorCode.NotLeader, "n2")).Write();
         reply.Span[0] = 3;
-        Assert.Contains("of version 3", ForwardedReply.Read(reply.Span, out _).Error.Detail, StringComparison.Ordinal);
+        Assert.Contains("bytes, version 3", ForwardedReply.Read(reply.Span, out _).Error.Detail, StringComparison.Ordinal);
     }
 
     private static string Code(ErrorCode code) => Convert.ToHexString(BitConverter.GetBytes((int)code));

@@ -89,7 +89,7 @@ internal sealed class CatchUps
                     bool fits = part.TotalBytes <= MaxStateBytes && (position == 0 || (part.At == at && part.TotalBytes == state.Length)) && position + length <= part.TotalBytes && (length > 0 || part.TotalBytes == position);
                     if (!fits)
                     {
-                        return new Error(ErrorCode.CorruptLog, $"the parts of the snapshot of {loop.Partition} do not fit together");
+                        return new Error(ErrorCode.CorruptLog, $"the snapshot chunks of {loop.Partition} are inconsistent");
                     }
 
                     state = position == 0 ? new byte[part.TotalBytes] : state;

@@ -45,7 +45,7 @@ internal sealed class FetchedRun : IDisposable
             RecordBatchHeader header = new(bytes[at..]);
             if (header.TotalSize < RecordBatchLayout.HeaderSize || header.TotalSize > length - at)
             {
-                return Corrupt($"a batch announces {header.TotalSize} bytes, {length - at} are there");
+                return Corrupt($"a batch declares {header.TotalSize} bytes, but only {length - at} remain");
             }
 
             if (RecordBatchValidator.ValidateStored(bytes.Slice(at, (int)header.TotalSize)) is { } error)
@@ -55,7 +55,7 @@ internal sealed class FetchedRun : IDisposable
 
             if (header.BaseOffset < next || header.LeaderEpoch < epoch || header.LeaderEpoch > answer.LeaderEpoch)
             {
-                return Corrupt($"batch {header.BaseOffset} of epoch {header.LeaderEpoch} follows {next} of epoch {epoch} in the leadership {answer.LeaderEpoch}");
+                return Corrupt($"batch {header.BaseOffset} of epoch {header.LeaderEpoch} follows {next} of epoch {epoch} in leader epoch {answer.LeaderEpoch}");
             }
 
             if (HashedIds.AreIn(header))
@@ -86,5 +86,5 @@ internal sealed class FetchedRun : IDisposable
         Ids?.Dispose();
     }
 
-    private static Error Corrupt(string what) => new(ErrorCode.CorruptBatch, $"the data of a fetch is refused: {what}");
+    private static Error Corrupt(string what) => new(ErrorCode.CorruptBatch, $"the fetched data is invalid: {what}");
 }

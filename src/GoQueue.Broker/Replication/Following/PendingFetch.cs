@@ -99,7 +99,7 @@ internal sealed class PendingFetch(ReplicationOptions options, BrokerEnvironment
             }
         }
 
-        return await environment.Readers.RunAsync(incoming.TryComplete) ? default : new Error(ErrorCode.CorruptLog, $"a file of long-pending state of {loop.Partition} is not what {leader} described");
+        return await environment.Readers.RunAsync(incoming.TryComplete) ? default : new Error(ErrorCode.CorruptLog, $"a pending-state file of {loop.Partition} does not match the description from {leader}");
     }
 
     private ValueTask<Result<SharedBuffer>> CallAsync(NodeId leader, SharedBuffer request, CancellationToken cancellationToken) =>

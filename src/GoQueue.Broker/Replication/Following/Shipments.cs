@@ -163,7 +163,7 @@ internal sealed class Shipments
         {
             if (loop.Status.FollowedEpoch != asker.LeaderEpoch)
             {
-                return new Error(ErrorCode.NotLeader, $"{leader} is no longer followed in epoch {asker.LeaderEpoch}");
+                return new Error(ErrorCode.NotLeader, $"this node no longer follows {leader} in epoch {asker.LeaderEpoch}");
             }
 
             if (loop.IsBeingAdded)

@@ -25,7 +25,7 @@ internal sealed class PendingServer(PartitionTable table, ReassignmentThrottle t
 
         return found.Files.Describe(request.Seals) is { } files
             ? new PeerReply(PendingFetchCodec.EncodeList([.. files.Select(static file => new PendingManifest(file.Part, file.First, file.Last, file.SizeBytes, file.Checksum))]))
-            : new Error(ErrorCode.OffsetNotAvailable, $"files of {request.Asker.Partition} were joined with later ones; begin with a newer snapshot");
+            : new Error(ErrorCode.OffsetNotAvailable, $"files of {request.Asker.Partition} were merged with newer files; restart from a newer snapshot");
     }
 
     private async ValueTask<Result<PeerReply>> AnswerPartAsync(PeerMessage message, CancellationToken cancellationToken)
@@ -54,7 +54,7 @@ internal sealed class PendingServer(PartitionTable table, ReassignmentThrottle t
         }
 
         bytes.Release();
-        return new Error(ErrorCode.OffsetNotAvailable, $"a file of {request.Asker.Partition} was joined with others; ask for the list again");
+        return new Error(ErrorCode.OffsetNotAvailable, $"a file of {request.Asker.Partition} was merged with other files; request the list again");
     }
 
     private Result<(PartitionLoop Loop, PendingFiles Files)> FindAsync(in SegmentAsker asker, short part)
@@ -67,6 +67,6 @@ internal sealed class PendingServer(PartitionTable table, ReassignmentThrottle t
         return loop.Status.LeadingEpoch != asker.LeaderEpoch ? new Error(ErrorCode.NotLeader,
             $"this node is not the leader of partition {asker.Partition} in epoch {asker.LeaderEpoch}")
             : loop.PendingFilesOf(part) is { } files ? (loop, files)
-            : new Error(ErrorCode.MalformedRequest, $"part {part} of the fold has no files");
+            : new Error(ErrorCode.MalformedRequest, $"part {part} of the partition state has no files");
     }
 }

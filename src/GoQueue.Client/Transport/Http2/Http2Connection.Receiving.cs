@@ -214,7 +214,7 @@ internal sealed partial class Http2Connection : IFrameHandler
             long window = (call?.SendWindow ?? sendWindow) + more;
             if (more == 0 || window > int.MaxValue)
             {
-                throw new Http2Violation(Http2Error.FlowControl, $"a window grows by {more} to {window}");
+                throw new Http2Violation(Http2Error.FlowControl, $"invalid flow-control window update of {more} to {window}");
             }
 
             if (call is not null)

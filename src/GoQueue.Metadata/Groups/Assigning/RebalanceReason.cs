@@ -15,7 +15,7 @@ internal static class RebalanceReason
         int joined = change.Joined.Count - returned;
         Add(reasons, joined, () => $"member {change.Joined.First(member => !change.Successors.Values.Contains(member.Id.Number)).Id} joined", "members joined");
         Add(reasons, returned, () => $"static member {change.Joined.First(member => change.Successors.Values.Contains(member.Id.Number)).InstanceId} returned", "static members returned");
-        Add(reasons, gone.Length, () => $"member {new MemberId(group.Id, gone[0])} {change.Left[gone[0]]}", "members left or were not heard of in time");
+        Add(reasons, gone.Length, () => $"member {new MemberId(group.Id, gone[0])} {change.Left[gone[0]]}", "members left or their sessions timed out");
         if (reasons.Count == 0)
         {
             reasons.AddRange(topics.Select(topic => OfTopic(group, topic)).OfType<string>().Take(1));

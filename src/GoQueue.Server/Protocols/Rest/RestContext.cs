@@ -159,7 +159,7 @@ internal sealed class RestContext(
         }
         catch (InvalidOperationException)
         {
-            problem = new Error(ErrorCode.MalformedRequest, "a text has half of a surrogate pair");
+            problem = new Error(ErrorCode.MalformedRequest, "a string contains an unpaired surrogate");
         }
 
         await Problem.WriteAsync(context, problem);
