@@ -101,24 +101,24 @@ cluster-test: build ## faults on clusters of real processes, about 15 minutes; `
 	@.ci/quiet "build cluster test" $(BUILD) chaos/GoQueue.ClusterTest/GoQueue.ClusterTest.csproj
 	@dotnet chaos/GoQueue.ClusterTest/bin/Release/net10.0/GoQueue.ClusterTest.dll --bin bin $(CLUSTER)
 
-upgrade-test: build ## a cluster of an older release becomes one of this, node by node and in use, a few minutes: `make upgrade-test FROM=COMMIT`
-	@tests/upgrade/run $(or $(FROM),$(error say which release to begin with: make upgrade-test FROM=COMMIT))
+upgrade-test: build ## a rolling upgrade from an older release under load, a few minutes: `make upgrade-test FROM=COMMIT`
+	@tests/upgrade/run $(or $(FROM),$(error specify the release to upgrade from: make upgrade-test FROM=COMMIT))
 
-quorum: build ## prove three times that an engine of the metadata quorum holds (two hours, as root): `make quorum ENGINE=dotnext`
+quorum: build ## test a metadata quorum engine in three rounds (two hours, as root): `make quorum ENGINE=dotnext`
 	@.ci/quiet "build cluster test" $(BUILD) chaos/GoQueue.ClusterTest/GoQueue.ClusterTest.csproj
 	@.ci/quiet "build tests of the quorum" $(BUILD) tests/GoQueue.Consensus.Tests/GoQueue.Consensus.Tests.csproj
 	@tests/quorum/run $(or $(ENGINE),dotnext)
 
-chaos: build ## every fault alone and 20 random pairs, three minutes each, with a judged history (hours; as root); `make chaos CHAOS="--faults kill-all --seed 7" ENGINE=builtin` picks
+chaos: build ## every fault alone and 20 random pairs, three minutes each, with a checked history (hours; as root); `make chaos CHAOS="--faults kill-all --seed 7" ENGINE=builtin` picks
 	@bin/goqueue verify --out .chaos/$$(date +%Y%m%d-%H%M%S) $(ENGINE_ARGS) $(or $(CHAOS),--faults all --pairs 20 --seconds 180)
 
-chaos-short: build ## some faults on a real cluster with a judged history, about five minutes
+chaos-short: build ## some faults on a real cluster with a checked history, about five minutes
 	@bin/goqueue verify --out .chaos/$$(date +%Y%m%d-%H%M%S) $(ENGINE_ARGS) $(or $(CHAOS),--faults kill-all --pairs 1 --mixtures 1 --seconds 75)
 
 chaos-soak: build ## mixtures of faults with fresh seeds until stopped
 	@bin/goqueue verify --out .chaos/$$(date +%Y%m%d-%H%M%S) $(ENGINE_ARGS) --soak --seconds 180 $(CHAOS)
 
-chaos-attach: build ## goqueue verify on clusters that it did not start, broken by hooks; a few minutes
+chaos-attach: build ## goqueue verify on running clusters, with faults injected by hooks; a few minutes
 	@tests/attach/run
 
 chaos-bugs: build ## brokers with a bug planted in them; each must be found
@@ -135,10 +135,10 @@ demo: build ## the Debian package index through the broker and back, with a kill
 	@.ci/quiet "build demo" $(BUILD) tests/GoQueue.Demo/GoQueue.Demo.csproj
 	@dotnet tests/GoQueue.Demo/bin/Release/net10.0/GoQueue.Demo.dll --bin bin $(DEMO)
 
-site: build ## the documents as static pages with a search, in dist/site: for any address, or to open from there
+site: build ## build the documentation site in dist/site
 	@docs/site/build dist/site
 
-fuzz: ## throw random and mutated bytes at every reader of a format (FUZZ_SECONDS=60 each)
+fuzz: ## fuzz every format parser (FUZZ_SECONDS=60 each)
 	@dotnet run --project tests/GoQueue.Fuzz -c Release -p:RunAnalyzers=$(ANALYZERS) -- run all --seconds $(FUZZ_SECONDS)
 
 sim: ## simulate clusters from fresh seeds (SIM_SECONDS=60), or replay one: `make sim SEED=raft-4711`
