@@ -90,6 +90,15 @@ public sealed class SchemaIsolationTests(TenantCluster cluster) : IClassFixture<
         Assert.Contains(scene["subject"], reply.Text, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("/schemas/config", "compatibilityLevel", "BACKWARD")]
+    [InlineData("/schemas/mode", "mode", "READWRITE")]
+    public async Task A_tenant_admin_reads_the_global_settings_but_cannot_change_them(string path, string field, string expected)
+    {
+        Assert.Equal(expected, (await SendAsync(cluster.AcmeAdmin, "GET", path)).GetProperty(field).GetString());
+        Assert.Equal(Reply.Denied, (await new RestRequest("DELETE", path).SendAsync(Node, cluster.AcmeAdmin)).Error);
+    }
+
     private async Task<int> RegisterAsync(string key, string subject, string schema, string schemaType = "AVRO") =>
         (await SendAsync(key, "POST", $"/schemas/subjects/{subject}/versions", new { schema, schemaType })).GetProperty("id").GetInt32();
 

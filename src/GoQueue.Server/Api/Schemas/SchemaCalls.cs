@@ -83,12 +83,15 @@ internal sealed class SchemaCalls(
         calls.Rest("GET /schemas/contexts", doc: null, schemas.ListContextsAsync).NeedsNoRight();
         calls.Rest("GET /schemas/associations/resources/{*rest}", doc: null, schemas.ListAssociationsAsync).NeedsNoRight();
 
+        // The global config and mode apply to the subjects of every tenant, and registry clients read them.
+        calls.Rest("GET /schemas/config", doc: null, settings.GetLevelAsync).NeedsNoRight();
+        calls.Rest("GET /schemas/mode", doc: null, settings.GetModeAsync).NeedsNoRight();
+        calls.Rest("GET /schemas/config/{subject}", doc: null, settings.GetLevelAsync).Needs(AccessActions.Describe, ResourceKind.Schema);
+        calls.Rest("GET /schemas/mode/{subject}", doc: null, settings.GetModeAsync).Needs(AccessActions.Describe, ResourceKind.Schema);
         foreach ((string path, ResourceKind of) in ((string, ResourceKind)[])[("", ResourceKind.Cluster), ("/{subject}", ResourceKind.Schema)])
         {
-            calls.Rest("GET /schemas/config" + path, doc: null, settings.GetLevelAsync).Needs(AccessActions.Describe, of);
             calls.Rest("PUT /schemas/config" + path, doc: null, settings.SetLevelAsync).Needs(AccessActions.Alter, of);
             calls.Rest("DELETE /schemas/config" + path, doc: null, settings.ClearLevelAsync).Needs(AccessActions.Alter, of);
-            calls.Rest("GET /schemas/mode" + path, doc: null, settings.GetModeAsync).Needs(AccessActions.Describe, of);
             calls.Rest("PUT /schemas/mode" + path, doc: null, settings.SetModeAsync).Needs(AccessActions.Alter, of);
             calls.Rest("DELETE /schemas/mode" + path, doc: null, settings.ClearModeAsync).Needs(AccessActions.Alter, of);
         }

@@ -128,6 +128,8 @@ internal static partial class RestCalls
         Route("GET /schemas/schemas/ids/{id=$schemaId}/subjects", AnyRole).Hides("40403"),
         Route("GET /schemas/schemas/ids/{id=$schemaId}/versions", AnyRole).Hides("40403"),
         Route("GET /schemas/schemas/guids/{guid}", AnyRole).Hides("40403"),
+        Route("GET /schemas/config", Authenticated),
+        Route("GET /schemas/mode", Authenticated),
         Route("GET /schemas/config/{subject=$configuredSubject}", AnyRole),
         Route("PUT /schemas/config/{subject}", Operators, """{"compatibility":"FULL"}""").Scoped(),
         Route("DELETE /schemas/config/{subject=$configuredSubject}", Operators),
@@ -136,10 +138,8 @@ internal static partial class RestCalls
         Route("DELETE /schemas/mode/{subject=$configuredSubject}", Operators),
 
         .. Call.OnCluster(
-            Route("GET /schemas/config", ClusterReaders),
             Route("PUT /schemas/config", Operators, """{"compatibility":"BACKWARD"}"""),
             Route("DELETE /schemas/config", Operators),
-            Route("GET /schemas/mode", ClusterReaders),
             Route("PUT /schemas/mode", Operators, """{"mode":"READWRITE"}"""),
             Route("DELETE /schemas/mode", Operators),
             Route("GET /v1/transactions/stats", ClusterReaders).With("transactionalId"),
