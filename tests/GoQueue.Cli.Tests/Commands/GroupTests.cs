@@ -28,9 +28,16 @@ public sealed class GroupTests(RunningBroker broker) : IClassFixture<RunningBrok
 
         string[] all = [.. Enumerable.Range(0, sent).Select(i => $"job {i}").Order(StringComparer.Ordinal)];
         await Eventually.TrueAsync(() => all.SequenceEqual(Lines(first).Concat(Lines(second)).Distinct().Order(StringComparer.Ordinal)), "every job was printed by one of them");
+        await Eventually.TrueAsync(async () => await LagAsync() == 0, "the survivor has taken over the leases of the killed worker");
+
+        // An interrupted worker acknowledges what it has printed.
+        await SendAsync(topic, sent);
+        await Eventually.TrueAsync(() => Lines(second).Contains($"job {sent}"), "the survivor has printed the last job");
         second.Interrupt();
         Assert.Equal(130, (await second.EndAsync()).Code);
-        Assert.Equal(0, (await DescribeAsync(topic)).GetProperty("partitions").EnumerateArray().Sum(partition => partition.GetProperty("lag").GetInt64()));
+        Assert.Equal(0, await LagAsync());
+
+        async Task<long> LagAsync() => (await DescribeAsync(topic)).GetProperty("partitions").EnumerateArray().Sum(partition => partition.GetProperty("lag").GetInt64());
     }
 
     [Fact]
