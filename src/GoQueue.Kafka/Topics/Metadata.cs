@@ -18,7 +18,11 @@ internal sealed class MetadataApi(IKafkaBroker broker, ClusterNodes nodes)
             Nodes = [.. reachable.Select(static node => new MetadataResponse.Node { Number = node.Number, Host = node.At.Host, Port = node.At.Port, Rack = node.Rack })],
             Cluster = broker.Image.ClusterId,
             Controller = nodes.Controller(reachable),
-            Topics = isAboutAll ? [.. names.Topics().Select(topic => Show(topic, names, reachable))] : Array.ConvertAll(request.Topics!, asked => Find(asked, names, reachable)),
+            Topics = isAboutAll
+                ? [.. names.Topics().Select(topic => Show(topic, names, reachable))]
+                : [.. request.Topics!
+                    .DistinctBy(static asked => (asked.Name, asked.Id)) // each duplicate would add all its partitions again
+                    .Select(asked => Find(asked, names, reachable))],
         }.Write(to);
     }
 

@@ -27,18 +27,14 @@ public sealed class ListLimitTests
         JsonElement addresses = JsonSerializer.Deserialize<JsonElement>(readyLine);
         using HttpClient http = new() { BaseAddress = new Uri($"http://{addresses.GetProperty("http")}") };
         using GrpcWireClient grpc = new(new Uri($"http://{addresses.GetProperty("grpc")}"));
-        using KafkaWire kafka = await KafkaWire.ConnectAsync(IPEndPoint.Parse(addresses.GetProperty("kafka").GetString()!));
 
         await CheckRestAsync(http);
         await CheckGrpcAsync(grpc);
-        Assert.Null(await kafka.AskAsync(key: 3, version: 1, static metadata =>
-        {
-            KafkaWire.Int32(metadata, Entries);
-            for (int i = 0; i < Entries; i++)
-            {
-                KafkaWire.Text(metadata, "t");
-            }
-        }));
+        using KafkaWire kafka = await KafkaWire.ConnectAsync(IPEndPoint.Parse(addresses.GetProperty("kafka").GetString()!));
+        byte[]? single = await AskMetadataAsync(kafka, 1);
+        Assert.NotNull(single);
+        Assert.Equal(single.Length, (await AskMetadataAsync(kafka, 100_000))?.Length);
+        Assert.Null(await AskMetadataAsync(kafka, Entries));
 
         using HttpResponseMessage ready = await http.GetAsync(new Uri("/ready", UriKind.Relative));
         Assert.Equal(HttpStatusCode.OK, ready.StatusCode);
@@ -91,6 +87,15 @@ public sealed class ListLimitTests
             Assert.Equal("INVALID_ARGUMENT", response.ErrorName);
         }
     }
+
+    private static Task<byte[]?> AskMetadataAsync(KafkaWire kafka, int topics) => kafka.AskAsync(key: 3, version: 1, body =>
+    {
+        KafkaWire.Int32(body, topics);
+        for (int i = 0; i < topics; i++)
+        {
+            KafkaWire.Text(body, "t");
+        }
+    });
 
     private static string JsonList(string entry, int count) => $"[{string.Join(',', Enumerable.Repeat(entry, count))}]";
 }
