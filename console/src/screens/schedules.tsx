@@ -64,7 +64,15 @@ function Overview({ session }: { session: Session }) {
                 rowKey={(schedule) => `${schedule.topic}/${schedule.name}`}
                 columns={[
                   { name: 'Name', cell: (schedule) => <a href={link(['topics', schedule.topic])}>{schedule.topic}/{schedule.name}</a>, class: 'name' },
-                  { name: 'Schedule', cell: (schedule) => <code>{schedule.cron ?? `every ${duration(schedule.everyMs ?? 0)}`}</code> },
+                  {
+                    name: 'Schedule',
+                    cell: (schedule) => (
+                      <>
+                        <code>{schedule.cron ?? `every ${duration(schedule.everyMs ?? 0)}`}</code>
+                        {schedule.legacyCron && ' (legacy cron)'}
+                      </>
+                    ),
+                  },
                   { name: 'Time zone', cell: (schedule) => schedule.timeZone ?? '–', isExtra: true },
                   { name: 'Next run', cell: (schedule) => (schedule.nextRun ? <Time at={schedule.nextRun} /> : 'never') },
                   producer,
