@@ -123,6 +123,11 @@ internal static class SnapshotCommands
                     await restore.RestoreSchedulesAsync(topic);
                 }
 
+                foreach (SnapshotTopic topic in chosen)
+                {
+                    await restore.RestoreValidationAsync(topic, before + topic.Name);
+                }
+
                 session.Notices.Say($"{placed} {(placed == 1 ? "group restored" : "groups restored")}");
                 session.Results.Write(ResultOf(chosen.Select(topic => (before + topic.Name, topic))));
                 return ExitCode.Ok;

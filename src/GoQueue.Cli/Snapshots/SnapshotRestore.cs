@@ -52,8 +52,14 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
         TopicConfiguration settings = await FittingAsync(topic.Settings);
 
         // Times and ids are those of the first time, so nothing may judge them yet.
-        await client.Admin.CreateTopicAsync(
-            name, topic.Messages.Count, settings with { Timestamps = TopicTimestamps.Create, TimestampDifference = Timeout.InfiniteTimeSpan, DeduplicationWindow = TimeSpan.Zero }, cancel);
+        TopicConfiguration whileRestoring = settings with
+        {
+            Timestamps = TopicTimestamps.Create,
+            TimestampDifference = Timeout.InfiniteTimeSpan,
+            DeduplicationWindow = TimeSpan.Zero,
+            SchemaValidation = TopicSchemaValidation.Off,
+        };
+        await client.Admin.CreateTopicAsync(name, topic.Messages.Count, whileRestoring, cancel);
         ProducerOptions options = new() { MaxWaitingSends = PartitionsAtOnce * ChunkMessages };
         await using (GoQueueProducer producer = client.CreateProducer(options))
         {
@@ -71,6 +77,18 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
         await RestoreDelayedAsync(topic, name);
         await client.Admin.AlterTopicAsync(
             name, new TopicConfiguration { Timestamps = settings.Timestamps, TimestampDifference = settings.TimestampDifference, DeduplicationWindow = settings.DeduplicationWindow }, null, cancel);
+    }
+
+    /// <summary>
+    /// Enables schema validation. Call after the messages and schedules are restored: they can predate the setting, and a topic that is
+    /// restored under a new name can require a different subject.
+    /// </summary>
+    public async Task RestoreValidationAsync(SnapshotTopic topic, string name)
+    {
+        if (topic.Settings.SchemaValidation is { } validation and not TopicSchemaValidation.Off)
+        {
+            await client.Admin.AlterTopicAsync(name, new TopicConfiguration { SchemaValidation = validation }, null, cancel);
+        }
     }
 
     public async Task<int> RestoreGroupsAsync()
