@@ -66,6 +66,12 @@ public abstract class SchemaDocument
     /// <summary>The payload, which fits, as JSON.</summary>
     public abstract string ToJson(ReadOnlyMemory<byte> payload, bool isFramed);
 
+    /// <summary>
+    /// Returns the name that subject name strategies use: the full name of the Avro type or of the payload's Protobuf message type, or
+    /// the title of a JSON schema. Null if there is none. Does not allocate.
+    /// </summary>
+    public abstract string? RecordName(ReadOnlySpan<byte> payload, bool isFramed);
+
     private protected abstract bool Fits(ReadOnlySpan<byte> payload, bool isFramed, PayloadCheck check);
 
     private protected abstract IReadOnlyList<string> Compare(SchemaDocument writer, Findings findings);

@@ -15,6 +15,10 @@ export interface TopicSettings {
   deadLetter?: boolean;
   /** How long message ids are remembered to detect duplicates. */
   deduplicationWindowMs?: number;
+  /** `warn` marks messages that do not match their schema, and `enforce` rejects them. */
+  schemaValidation?: 'off' | 'warn' | 'enforce';
+  /** The subject under which the schema of a validated message must be registered. `topic-name` means `TOPIC-value`. */
+  schemaSubject?: 'any' | 'topic-name' | 'record-name' | 'topic-record-name' | `subject:${string}`;
 }
 
 export interface Topic {
@@ -62,8 +66,13 @@ export class Admin {
 
   /** Creates a topic. Fails with TOPIC_ALREADY_EXISTS if the topic exists. */
   async createTopic(name: string, options: TopicSettings & { partitions?: number } = {}): Promise<Topic> {
-    const { partitions = 0, cleanupPolicy, ...settings } = options;
-    const request = { name, partitions, settings: { ...settings, ...(cleanupPolicy ? { cleanupPolicy: `CLEANUP_POLICY_${cleanupPolicy.toUpperCase()}` } : {}) } };
+    const { partitions = 0, cleanupPolicy, schemaValidation, ...plain } = options;
+    const settings = {
+      ...plain,
+      ...(cleanupPolicy ? { cleanupPolicy: `CLEANUP_POLICY_${cleanupPolicy.toUpperCase()}` } : {}),
+      ...(schemaValidation ? { schemaValidation: `SCHEMA_VALIDATION_${schemaValidation.toUpperCase()}` } : {}),
+    };
+    const request = { name, partitions, settings };
     return topicOf((await this.#connection.call<{ topic: WireTopic }>('GoQueue', 'CreateTopic', request, { isRepeatable: false })).topic);
   }
 

@@ -18,6 +18,12 @@ test('what is sent is what is read', async () => {
   assert.equal(tombstone?.value, null);
 });
 
+test('a topic can require schemas', async () => {
+  const topic = await on.topic(1, { schemaValidation: 'enforce', schemaSubject: 'topic-name' });
+  await assert.rejects(on.client.producer().send(topic, { value: 'no schema' }), { code: 'SCHEMA_MISMATCH' });
+  await assert.rejects(on.topic(1, { schemaSubject: 'subject:' }), { code: 'INVALID_CONFIGURATION' });
+});
+
 test('many messages travel together and keep their order', async () => {
   const topic = await on.topic(3);
   const messages = Array.from({ length: 20_000 }, (_, i) => ({ key: `key-${i % 50}`, value: `${i}` }));

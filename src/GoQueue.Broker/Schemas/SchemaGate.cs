@@ -7,7 +7,6 @@ using GoQueue.Core.Records;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Schemas;
-using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 using GoQueue.Schemas;
 
@@ -22,8 +21,9 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
     private const int MaxReasonLength = 500;
     private const int MaxLookUps = 1000;
 
-    /// <summary>Ids that this node did not know, and whether it knows by now that nobody does.</summary>
-    private readonly ConcurrentDictionary<int, Task<Error?>> lookUps = [];
+    /// <summary>Metadata catch-ups for schema ids that this node did not find in the registry, or in a required subject.</summary>
+    private readonly ConcurrentDictionary<(int Id, string? Subject), Task<Error?>> lookUps = [];
+    private readonly SubjectMembership subjects = new();
 
     public static bool Concerns(TopicSettings topic) => topic.SchemaValidation != SchemaValidation.Off;
 
@@ -35,12 +35,11 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
     /// </remarks>
     public async ValueTask<Result<SharedBuffer>> PassAsync(TopicId topicId, TopicSettings topic, SharedBuffer batch)
     {
-        string tenant = TenantOf(topicId);
-        Result<SharedBuffer?> passed = Check(tenant, topic, batch.Span);
+        Result<SharedBuffer?> passed = Check(topicId, topic, batch.Span);
         if (!passed.IsOk && passed.Error.Code == ErrorCode.MetadataUnavailable && new RecordBatchHeader(batch.Span).ProducerId.IsNone)
         {
             await TaskWaiting.AllAsync(lookUps.Values);
-            passed = Check(tenant, topic, batch.Span);
+            passed = Check(topicId, topic, batch.Span);
         }
 
         if (!passed.TryGet(out SharedBuffer? marked, out Error refused))
@@ -59,7 +58,7 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
     }
 
     /// <summary>Null: the batch passes as it is.</summary>
-    private Result<SharedBuffer?> Check(string tenant, TopicSettings topic, ReadOnlySpan<byte> batch)
+    private Result<SharedBuffer?> Check(TopicId topicId, TopicSettings topic, ReadOnlySpan<byte> batch)
     {
         using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out Error? unsound);
         if (unsound is not null)
@@ -67,12 +66,19 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
             return default(SharedBuffer);
         }
 
+        MetadataImage image = metadata.Image;
+        if (!image.TryGetTopic(topicId, out TopicImage? named))
+        {
+            return new Error(ErrorCode.UnknownTopic, $"topic {topicId} was deleted");
+        }
+
+        Target target = new(named.Name, image.Tenants.OwnerOf(named.Name), topic.SchemaSubject);
         OpenedSchema opened = default;
         Dictionary<int, byte[]>? notes = null;
         int index = 0;
         foreach (Record record in reader)
         {
-            Error why = record.ValueIsNull ? default : WhyNot(record, tenant, ref opened);
+            Error why = record.ValueIsNull ? default : WhyNot(record, target, ref opened);
             if (why.Code == ErrorCode.MetadataUnavailable)
             {
                 return why;
@@ -102,7 +108,7 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
         return RecordBatchNotes.Add(batch, notes, "goqueue-schema-mismatch"u8, topic.MaxMessageBytes);
     }
 
-    private Error WhyNot(in Record record, string tenant, ref OpenedSchema opened)
+    private Error WhyNot(in Record record, in Target target, ref OpenedSchema opened)
     {
         ReadOnlySpan<byte> value = record.Value;
         bool isNamed = record.Headers.TryGetLast("schema-id"u8, out RecordHeaderView header);
@@ -126,7 +132,7 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
         SchemaDocument? document = id == opened.Id ? opened.Document : null;
         if (document is null)
         {
-            if (!Open(id, tenant).TryGet(out document, out Error unknown))
+            if (!Open(id, target.Tenant).TryGet(out document, out Error unknown))
             {
                 return unknown;
             }
@@ -134,15 +140,47 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
             opened = new OpenedSchema(id, document);
         }
 
+        if (target.Subject.Strategy != SubjectStrategy.Any)
+        {
+            string? recordName = target.Subject.UsesRecordName ? document.RecordName(value, isFramed: !isNamed) : null;
+            if (!opened.IsInSubject || recordName != opened.RecordName)
+            {
+                if (CheckSubject(new SubjectMembership.Query(target.Topic, target.Subject, id, recordName)) is { } error)
+                {
+                    return error;
+                }
+
+                opened = opened with { IsInSubject = true, RecordName = recordName };
+            }
+        }
+
         return document.WhyNot(value, isFramed: !isNamed) is { } check ? Mismatch($"{check.Path}: {check.Reason} (schema {id})") : default;
     }
 
-    private string TenantOf(TopicId id)
+    private Error? CheckSubject(in SubjectMembership.Query query)
     {
-        MetadataImage image = metadata.Image;
-        return image.Tenants.Count > 0 && image.TryGetTopic(id, out TopicImage? topic)
-            ? image.Tenants.OwnerOf(topic.Name)
-            : TenantName.Default;
+        if (subjects.Contains(metadata.Image, query))
+        {
+            return null;
+        }
+
+        int id = query.SchemaId;
+        if (query.Subject is not { } subject)
+        {
+            return Mismatch(
+                $"schema {id} has no record name, which the topic setting schemaSubject={query.Setting} requires; use a named Avro type, "
+                + "or a JSON schema with a title");
+        }
+
+        // A schema keeps its id when it is added to another subject, so a known id does not prove that this node is up to date.
+        if (!HasCaughtUp((id, subject)))
+        {
+            return new Error(ErrorCode.MetadataUnavailable, $"this node is checking whether schema {id} is in the required subject; retry");
+        }
+
+        return subjects.Contains(metadata.Image, query)
+            ? null
+            : Mismatch($"schema {id} is not registered under the subject '{subject}', which the topic setting schemaSubject requires");
     }
 
     /// <summary>The schema of another tenant counts as unknown, because a validation error would reveal its fields.</summary>
@@ -159,30 +197,29 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
     }
 
     /// <summary>Ids are given out one after the other, so one that is not known and too high may be newer than what this node has heard. It asks, once.</summary>
-    private bool IsNews(SchemaRegistry registry, int id)
-    {
-        if (id < registry.NextId && !registry.IsIdCounterExhausted)
-        {
-            return false;
-        }
+    private bool IsNews(SchemaRegistry registry, int id) =>
+        (id >= registry.NextId || registry.IsIdCounterExhausted) && !HasCaughtUp((id, null));
 
+    /// <summary>Starts one metadata catch-up for the key, and returns whether it has succeeded.</summary>
+    private bool HasCaughtUp((int Id, string? Subject) key)
+    {
         if (lookUps.Count > MaxLookUps)
         {
             lookUps.Clear();
         }
 
-        Task<Error?> asked = lookUps.GetOrAdd(id, _ => LookUpAsync());
+        Task<Error?> asked = lookUps.GetOrAdd(key, _ => LookUpAsync());
         if (asked is { IsCompletedSuccessfully: true, Result: null })
         {
-            return false;
+            return true;
         }
 
         if (asked.IsCompleted)
         {
-            lookUps.TryRemove(id, out _); // nobody could say: whoever comes next asks again
+            lookUps.TryRemove(key, out _); // nobody could say: whoever comes next asks again
         }
 
-        return true;
+        return false;
     }
 
     private async Task<Error?> LookUpAsync()
@@ -200,5 +237,8 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
     private static Error Mismatch(string reason) => new(ErrorCode.SchemaMismatch, reason.Length <= MaxReasonLength ? reason : reason[..MaxReasonLength] + "...");
 
     /// <summary>That of the message before, which mostly is that of the next one.</summary>
-    private readonly record struct OpenedSchema(int Id, SchemaDocument? Document);
+    private readonly record struct OpenedSchema(int Id, SchemaDocument? Document, bool IsInSubject = false, string? RecordName = null);
+
+    /// <summary>The topic to which a batch is published.</summary>
+    private readonly record struct Target(string Topic, string Tenant, SchemaSubject Subject);
 }

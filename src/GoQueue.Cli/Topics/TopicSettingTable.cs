@@ -172,6 +172,17 @@ internal static class TopicSettingTable
         {
             DescribeOrder = 1,
         },
+        TopicSetting.Text(
+            "schemaSubject",
+            "schema-subject",
+            "Subject under which the schema of a validated message must be registered: any, topic-name (TOPIC-value), record-name, "
+            + "topic-record-name, or subject:NAME. Default: any.",
+            static topic => topic.SchemaSubject,
+            static (topic, value) => topic with { SchemaSubject = value },
+            placeholder: "STRATEGY") with
+        {
+            DescribeOrder = 1,
+        },
         TopicSetting.Choice(
             "partitioner",
             "partitioner",

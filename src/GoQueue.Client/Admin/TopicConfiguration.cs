@@ -180,6 +180,12 @@ public sealed record TopicConfiguration
     /// <summary>Whether messages are validated against the schema that they reference.</summary>
     public TopicSchemaValidation? SchemaValidation { get; init; }
 
+    /// <summary>
+    /// The subject under which <see cref="SchemaValidation"/> requires a message's schema to be registered: <c>any</c> (the default),
+    /// <c>topic-name</c> (<c>TOPIC-value</c>), <c>record-name</c>, <c>topic-record-name</c>, or <c>subject:NAME</c>.
+    /// </summary>
+    public string? SchemaSubject { get; init; }
+
     /// <summary>How keys map to partitions.</summary>
     public TopicPartitioner? Partitioner { get; init; }
 

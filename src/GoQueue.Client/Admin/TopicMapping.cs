@@ -113,6 +113,7 @@ internal static class TopicMapping
 
         wire.PriorityWeights = configuration.PriorityWeights ?? string.Empty;
         wire.Tracing = configuration.Tracing ?? string.Empty;
+        wire.SchemaSubject = configuration.SchemaSubject ?? string.Empty;
         wire.PriorityUnit = configuration.PriorityUnit switch
         {
             TopicPriorityUnit.Bytes => PriorityUnit.Bytes,
@@ -200,6 +201,7 @@ internal static class TopicMapping
             _ => null,
         },
         SchemaValidation = settings.SchemaValidation is SchemaValidation.Unspecified or > SchemaValidation.Enforce ? null : (TopicSchemaValidation)(settings.SchemaValidation - 1),
+        SchemaSubject = settings.SchemaSubject.Length > 0 ? settings.SchemaSubject : null,
         Partitioner = settings.Partitioner is Partitioner.Unspecified or > Partitioner.Murmur2 ? null : (TopicPartitioner)(settings.Partitioner - 1),
         Tracing = settings.Tracing.Length > 0 ? settings.Tracing : null,
     };

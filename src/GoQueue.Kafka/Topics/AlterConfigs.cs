@@ -14,7 +14,13 @@ internal sealed partial class AlterConfigsRequest
         for (int i = 0; i < resources.Length; i++)
         {
             Resource asked = Resources[i];
-            IEnumerable<ConfigChange> changes = [.. TopicConfig.All.Select(static config => new ConfigChange(config.Name, ConfigChange.Unset, null)), .. asked.Configs.Select(static one => new ConfigChange(one.Name, ConfigChange.Set, one.Value))];
+
+            // Omitted configs return to their defaults, except that a tool unaware of schema validation must not disable it.
+            IEnumerable<ConfigChange> changes =
+            [
+                .. TopicConfig.All.Except(SchemaConfigs.All).Select(static one => new ConfigChange(one.Name, ConfigChange.Unset, null)),
+                .. asked.Configs.Select(static one => new ConfigChange(one.Name, ConfigChange.Set, one.Value)),
+            ];
             (KafkaError error, string? why) = await ConfigChange.AlterAsync(asked.Kind, asked.Name, changes, IsDryRun, broker, names, gone);
             resources[i] = new AlterConfigsResponse.Resource { Error = error, Why = names.InText(why), Kind = asked.Kind, Name = asked.Name };
         }
@@ -72,7 +78,8 @@ internal readonly record struct ConfigChange(string Name, byte Operation, string
             }
         }
 
-        Error failed = isDryRun ? patch.ApplyTo(topic!.Settings).Validate() ?? default : (await broker.Topics.AlterAsync(topic!.Name, patch, null, gone)).Error;
+        patch = SchemaConfigs.Complete(patch, topic!.Settings);
+        Error failed = isDryRun ? patch.ApplyTo(topic.Settings).Validate() ?? default : (await broker.Topics.AlterAsync(topic.Name, patch, null, gone)).Error;
         return failed.Code == ErrorCode.None ? (KafkaError.None, null) : (failed.Code.ToAdminError(), failed.Detail);
     }
 }

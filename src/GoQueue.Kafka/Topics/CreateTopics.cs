@@ -23,7 +23,7 @@ internal sealed partial class CreateTopicsRequest
                 Why = names.InText(why),
                 Partitions = topic?.Partitions.Count ?? -1,
                 Replicas = (short)(topic?.Settings.ReplicationFactor ?? -1),
-                Configs = topic is null ? null : [.. TopicConfig.All.Select(config => Show(config, topic.Settings))],
+                Configs = topic is null ? null : [.. TopicConfig.All.Where(static config => config.IsListed).Select(config => Show(config, topic.Settings))],
             };
         }
 
@@ -50,6 +50,7 @@ internal sealed partial class CreateTopicsRequest
             }
         }
 
+        patch = SchemaConfigs.Complete(patch, TopicSettings.Default);
         KafkaError error = names.Find(wanted.Name, AccessActions.Create, out TopicImage? before);
         if (error is not (KafkaError.None or KafkaError.UnknownTopicOrPartition))
         {

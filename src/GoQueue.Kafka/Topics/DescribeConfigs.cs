@@ -30,7 +30,8 @@ internal sealed partial class DescribeConfigsRequest
         };
         IEnumerable<DescribeConfigsResponse.Config> all = error != KafkaError.None ? []
             : topic is null ? ConfigsOf(broker, nodes)
-            : TopicConfig.All.Select(config => new DescribeConfigsResponse.Config { Name = config.Name, Value = config.Read(topic.Settings), Source = SourceOf(config, topic.Settings), Type = config.Type });
+            : TopicConfig.All.Where(config => config.IsListed || asked.Keys is { Length: > 0 })
+                .Select(config => new DescribeConfigsResponse.Config { Name = config.Name, Value = config.Read(topic.Settings), Source = SourceOf(config, topic.Settings), Type = config.Type });
         return new DescribeConfigsResponse.Resource
         {
             Error = error,

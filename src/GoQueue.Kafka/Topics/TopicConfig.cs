@@ -9,8 +9,8 @@ namespace GoQueue.Kafka.Topics;
 /// <param name="Write">Null when the value makes no sense.</param>
 internal sealed record TopicConfig(string Name, byte Type, Func<TopicSettings, string> Read, Func<TopicSettingsPatch, string, TopicSettingsPatch?> Write)
 {
-    private const byte Boolean = 1;
-    private const byte Text = 2;
+    public const byte Boolean = 1;
+    public const byte Text = 2;
     private const byte Int32 = 3;
     private const byte Int64 = 5;
     private const byte List = 7;
@@ -38,7 +38,11 @@ internal sealed record TopicConfig(string Name, byte Type, Func<TopicSettings, s
         }),
         new("unclean.leader.election.enable", Boolean, static topic => topic.UncleanLeaderElection ? "true" : "false", static (patch, text) =>
             bool.TryParse(text, out bool value) ? patch with { UncleanLeaderElection = value } : null),
+        .. SchemaConfigs.All,
     ];
+
+    /// <summary>If false, a response includes the config only when the request names it.</summary>
+    public bool IsListed { get; init; } = true;
 
     public static TopicConfig? Find(string name) => All.FirstOrDefault(one => one.Name == name);
 

@@ -1,5 +1,6 @@
 using GoQueue.Core;
 using GoQueue.Core.Peers;
+using GoQueue.Metadata.Encoding;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 
@@ -17,6 +18,12 @@ public static class CommandLevel
         }
 
         if (command is RegisterSchemaCommand { BypassesIdCounter: true } or AlterJobCommand { Evicts: > 0 })
+        {
+            return FormatLevel.Two;
+        }
+
+        TopicSettings? settings = (command as CreateTopicCommand)?.Settings ?? (command as AlterTopicCommand)?.Settings;
+        if (settings is not null && TopicFields.NeedsLevelTwo(settings))
         {
             return FormatLevel.Two;
         }

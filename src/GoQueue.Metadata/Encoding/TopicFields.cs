@@ -3,6 +3,7 @@ using GoQueue.Core;
 using GoQueue.Core.Fields;
 using GoQueue.Core.Peers;
 using GoQueue.Metadata.Cluster;
+using GoQueue.Metadata.Schemas;
 using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Metadata.Encoding;
@@ -15,6 +16,12 @@ internal static class TopicFields
 {
     private const int HalfByte = 4;
     private const int PartitionSizeV1 = 4 + 4 + 2 + 4;
+
+    /// <summary>Set in the last byte of the level 1 settings if the level 2 settings follow.</summary>
+    private const int LevelTwoFlag = 0x80;
+
+    /// <summary>Whether a setting of format level 2 differs from its default. Otherwise, those settings are not written.</summary>
+    public static bool NeedsLevelTwo(TopicSettings settings) => settings.SchemaSubject != SchemaSubject.Any;
 
     /// <param name="level">Of the cluster: below 1 the settings that came with it have their defaults, and are left out.</param>
     public static void WriteSettings(this IBufferWriter<byte> to, TopicSettings settings, byte level)
@@ -52,7 +59,13 @@ internal static class TopicFields
         to.WriteByte(settings.DeadLetterExpired ? (byte)1 : (byte)0);
         to.WriteInt32(settings.Tracing.Millionths);
         to.WriteByte(settings.Tracing.IsFlagged ? (byte)1 : (byte)0);
-        to.WriteByte(checked((byte)((int)settings.SchemaValidation | ((int)settings.Partitioner << HalfByte))));
+        int flag = NeedsLevelTwo(settings) ? LevelTwoFlag : 0;
+        to.WriteByte(checked((byte)((int)settings.SchemaValidation | ((int)settings.Partitioner << HalfByte) | flag)));
+        if (flag != 0)
+        {
+            to.WriteByte(checked((byte)settings.SchemaSubject.Strategy));
+            to.WriteText(settings.SchemaSubject.Name ?? string.Empty);
+        }
     }
 
     /// <summary>The values are for <see cref="TopicSettings.Validate"/> to judge.</summary>
@@ -96,8 +109,13 @@ internal static class TopicFields
             DeadLetterExpired = from.ReadBoolean(),
             Tracing = new TraceSampling(from.ReadInt32(), from.ReadBoolean()),
         };
-        byte both = from.ReadByte();
-        return settings with { SchemaValidation = (SchemaValidation)(both & 0xF), Partitioner = (Partitioner)(both >> HalfByte) };
+        byte packed = from.ReadByte();
+        settings = settings with
+        {
+            SchemaValidation = (SchemaValidation)(packed & 0xF),
+            Partitioner = (Partitioner)((packed & ~LevelTwoFlag) >> HalfByte),
+        };
+        return (packed & LevelTwoFlag) == 0 ? settings : ReadLevelTwoSettings(ref from, settings);
     }
 
     /// <summary>The layout is for <see cref="PartitionLayout.Validate"/> to judge.</summary>
@@ -139,6 +157,19 @@ internal static class TopicFields
         }
 
         return from.IsBroken ? [] : partitions;
+    }
+
+    private static TopicSettings ReadLevelTwoSettings(ref FieldReader from, TopicSettings settings)
+    {
+        SubjectStrategy strategy = (SubjectStrategy)from.ReadByte();
+        string subject = from.ReadText(SubjectName.MaxLength);
+        settings = settings with { SchemaSubject = new SchemaSubject(strategy, subject.Length == 0 ? null : subject) };
+        if (!NeedsLevelTwo(settings))
+        {
+            from.Break(); // the defaults are always encoded without the flag
+        }
+
+        return settings;
     }
 
     private static NodeId ReadNode(ref FieldReader from, Dictionary<string, NodeId> names)

@@ -44,7 +44,7 @@ public static class ImageDifference
             if (before.TryGetTopic(topic.Id, out TopicImage? was))
             {
                 IEnumerable<PlannedChange> settings = Compare(
-                    was.Settings, topic.Settings, all => Settings.Select(setting => ($"{setting.Name} of {topic.Name}", Convert.ToString(setting.Property.GetValue(all), CultureInfo.InvariantCulture)?.ToLowerInvariant())));
+                    was.Settings, topic.Settings, all => Settings.Select(setting => ($"{setting.Name} of {topic.Name}", SettingText(setting.Property.GetValue(all)))));
                 foreach (PlannedChange change in settings.Concat(Compare(was, topic, Of)))
                 {
                     yield return change;
@@ -64,6 +64,10 @@ public static class ImageDifference
         ($"leader of {topic.Name}/{partition.Index}", partition.Leader?.ToString() ?? "none"),
         ($"key share of {topic.Name}/{partition.Index}", ShareOf(topic, partition)),
     });
+
+    /// <summary>Enum values and booleans are shown in lower case. Other values, such as subjects, are case-sensitive.</summary>
+    private static string? SettingText(object? value) =>
+        value is Enum or bool ? value.ToString()?.ToLowerInvariant() : Convert.ToString(value, CultureInfo.InvariantCulture);
 
     private static string ShareOf(TopicImage topic, PartitionImage partition)
     {

@@ -97,6 +97,9 @@ public sealed record TopicSettings
     /// <summary>Whether messages have to fit a schema of the registry. Default no.</summary>
     public SchemaValidation SchemaValidation { get; init; } = SchemaValidation.Off;
 
+    /// <summary>The subject under which the schema of a validated message must be registered. Default: any.</summary>
+    public SchemaSubject SchemaSubject { get; init; }
+
     /// <summary>How keys are placed. Default: by ranges of hashes.</summary>
     public Partitioner Partitioner { get; init; } = Partitioner.Ranges;
 
@@ -129,6 +132,7 @@ public sealed record TopicSettings
         Check(PriorityWeights.IsValid, $"priority weights {PriorityWeights}: {LaneWeights.Expected}");
         Check(Enum.IsDefined(PriorityUnit), $"priority unit {PriorityUnit}: use bytes or messages");
         Check(Enum.IsDefined(SchemaValidation), $"schema validation {SchemaValidation}: use off, warn or enforce");
+        Check(SchemaSubject.IsValid, $"schema subject {SchemaSubject}: {SchemaSubject.Expected}");
         Check(Enum.IsDefined(Partitioner), $"partitioner {Partitioner}: use ranges or murmur2");
         Check(Tracing.IsValid, $"tracing of {Tracing}: {TraceSampling.Expected}");
         Check(MaxMessageBytes <= SegmentBytes, $"messages of {MaxMessageBytes} bytes do not fit into segments of {SegmentBytes}");

@@ -54,6 +54,8 @@ public sealed record TopicSettingsPatch
 
     public SchemaValidation? SchemaValidation { get; init; }
 
+    public SchemaSubject? SchemaSubject { get; init; }
+
     public Partitioner? Partitioner { get; init; }
 
     public TraceSampling? Tracing { get; init; }
@@ -85,6 +87,7 @@ public sealed record TopicSettingsPatch
         PriorityWeights = PriorityWeights ?? settings.PriorityWeights,
         PriorityUnit = PriorityUnit ?? settings.PriorityUnit,
         SchemaValidation = SchemaValidation ?? settings.SchemaValidation,
+        SchemaSubject = SchemaSubject ?? settings.SchemaSubject,
         Partitioner = Partitioner ?? settings.Partitioner,
         Tracing = Tracing ?? settings.Tracing,
     };

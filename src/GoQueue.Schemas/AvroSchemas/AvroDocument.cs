@@ -7,10 +7,13 @@ namespace GoQueue.Schemas.AvroSchemas;
 
 internal sealed class AvroDocument : SchemaDocument
 {
+    private readonly string? recordName;
+
     private AvroDocument(SchemaSource source, string text, string canonical, Schema root, IReadOnlyDictionary<string, HashSet<string>> aliases)
         : base(source, text, canonical)
     {
         Root = root;
+        recordName = (root as NamedSchema)?.Fullname;
         Aliases = aliases;
     }
 
@@ -40,6 +43,8 @@ internal sealed class AvroDocument : SchemaDocument
             ? SchemaParser.Invalid(SchemaType.Avro, string.Join("; ", validity.Errors))
             : new AvroDocument(source, text, isNormalized ? JsonText.WriteSorted(json) : text, root, aliases) { Validity = validity };
     }
+
+    public override string? RecordName(ReadOnlySpan<byte> payload, bool isFramed) => recordName;
 
     public override string ToJson(ReadOnlyMemory<byte> payload, bool isFramed) => JsonText.Write(json =>
     {

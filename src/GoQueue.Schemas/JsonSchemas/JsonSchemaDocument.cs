@@ -13,11 +13,13 @@ internal sealed class JsonSchemaDocument : SchemaDocument
 {
     private readonly JsonRule? compiled;
     private readonly LibraryValidator? library;
+    private readonly string? title;
 
     private JsonSchemaDocument(SchemaSource source, string text, string canonical, JsonScope scope)
         : base(source, text, canonical)
     {
         Scope = scope;
+        title = scope.Root.Node["title"]?.Value is { ValueKind: JsonValueKind.String } name ? name.GetString() : null;
         try
         {
             compiled = JsonRuleCompiler.Compile(scope.Root);
@@ -59,6 +61,8 @@ internal sealed class JsonSchemaDocument : SchemaDocument
             return new JsonSchemaDocument(source, text, canonical, new JsonScope(json, references, isLegacy: true));
         }
     }
+
+    public override string? RecordName(ReadOnlySpan<byte> payload, bool isFramed) => title;
 
     public override string ToJson(ReadOnlyMemory<byte> payload, bool isFramed) => Encoding.UTF8.GetString(payload.Span);
 

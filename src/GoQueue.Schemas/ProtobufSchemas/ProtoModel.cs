@@ -70,6 +70,12 @@ internal sealed class ProtoMessage(string name, string localName, DescriptorProt
 
     public IReadOnlyList<ProtoMessage> Nested { get; } = nested;
 
+    /// <summary>The nested types that a message index can select. Map entries are not counted.</summary>
+    public IReadOnlyList<ProtoMessage> Indexed { get; } = [.. nested.Where(static inner => !inner.IsMapEntry)];
+
+    /// <summary>The full name without the leading dot.</summary>
+    public string RecordName { get; } = name[1..];
+
     /// <summary>The key and value of a map, which is a list of them in bytes.</summary>
     public bool IsMapEntry { get; } = type.Options?.MapEntry == true;
 

@@ -54,6 +54,12 @@ internal sealed class ProtobufDocument : SchemaDocument
             : new ProtobufDocument(source, text, main, ProtoModel.Of(files.Files, main));
     }
 
+    public override string? RecordName(ReadOnlySpan<byte> payload, bool isFramed)
+    {
+        PayloadReader from = new(payload, PayloadCheck.Begin(payload.Length));
+        return Model.Roots.Count == 0 ? null : ((isFramed ? TypeOf(ref from) : null) ?? Model.Roots[0]).RecordName;
+    }
+
     public override string ToJson(ReadOnlyMemory<byte> payload, bool isFramed) => JsonText.Write(json =>
     {
         PayloadCheck check = PayloadCheck.Begin(payload.Length);
@@ -98,7 +104,7 @@ internal sealed class ProtobufDocument : SchemaDocument
             }
 
             type = types[(int)place];
-            types = [.. type.Nested.Where(static nested => !nested.IsMapEntry)];
+            types = type.Indexed;
         }
 
         return type;

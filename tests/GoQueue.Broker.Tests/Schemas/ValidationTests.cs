@@ -15,6 +15,8 @@ namespace GoQueue.Broker.Tests.Schemas;
 public sealed class ValidationTests
 {
     private const string Order = """{"type":"object","required":["id"],"properties":{"id":{"type":"integer"}}}""";
+    private const string AvroOrder = """{"type":"record","name":"Order","namespace":"shop","fields":[{"name":"id","type":"int"}]}""";
+    private const string ProtobufOrder = """syntax = "proto3"; package shop; message Order { message Line {} } message Refund {}""";
 
     [Theory]
     [InlineData(CompressionCodec.None)]
@@ -90,6 +92,87 @@ public sealed class ValidationTests
 
         Assert.True((await broker.PublishAsync(partition, Build(CompressionCodec.None, [(null, null)]))).IsOk);
         Assert.True((await broker.PublishAsync(other, Batches.Of("anything"))).IsOk);
+    }
+
+    [Theory]
+    [InlineData("topic-name", "orders-value", SchemaType.Json, Order, """{"id":1}""")]
+    [InlineData("subject:Shared", "Shared", SchemaType.Json, Order, """{"id":1}""")]
+    [InlineData("record-name", "Order", SchemaType.Json, """{"title":"Order"}""", "{}")]
+    [InlineData("record-name", "shop.Order", SchemaType.Avro, AvroOrder, "\u0002")]
+    [InlineData("topic-record-name", "orders-shop.Order", SchemaType.Avro, AvroOrder, "\u0002")]
+    [InlineData("record-name", "shop.Order", SchemaType.Protobuf, ProtobufOrder, "\0")]
+    [InlineData("record-name", "shop.Refund", SchemaType.Protobuf, ProtobufOrder, "\u0002\u0002")]
+    [InlineData("topic-record-name", "orders-shop.Order.Line", SchemaType.Protobuf, ProtobufOrder, "\u0004\0\0")]
+    public async Task A_schema_is_accepted_only_while_the_required_subject_has_it(
+        string setting, string subject, SchemaType type, string schema, string payload)
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await RestrictAsync(broker, setting);
+        int id = await RegisterAsync(broker.Schemas, "other", type, schema);
+
+        Error rejected = await PublishAsync();
+        Assert.Equal(ErrorCode.SchemaMismatch, rejected.Code);
+        Assert.Contains($"schema {id} is not registered under the subject '{subject}'", rejected.Detail, StringComparison.Ordinal);
+
+        await RegisterAsync(broker.Schemas, subject, type, schema);
+        Assert.Equal(default, await PublishAsync());
+        Assert.True((await broker.Schemas.DeleteAsync(subject, null, false, CancellationToken.None)).IsOk);
+        Assert.Equal(default, await PublishAsync());
+        Assert.True((await broker.Schemas.DeleteAsync(subject, null, true, CancellationToken.None)).IsOk);
+        Assert.Equal(rejected, await PublishAsync());
+
+        async Task<Error> PublishAsync() => (await broker.PublishAsync(partition, Framed(id, payload))).Error;
+    }
+
+    [Fact]
+    public async Task Each_message_of_a_batch_is_checked_against_its_own_record_name()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await RestrictAsync(broker, "record-name", SchemaValidation.Warn);
+        byte id = (byte)await RegisterAsync(broker.Schemas, "shop.Order", SchemaType.Protobuf, ProtobufOrder);
+        int untitled = await RegisterAsync(broker.Schemas, "untitled", SchemaType.Json, "{}");
+        byte[] order = [0, 0, 0, 0, id, 0];
+        byte[] refund = [0, 0, 0, 0, id, 2, 2];
+
+        await broker.PublishAsync(
+            partition, Build(CompressionCodec.None, [(null, order), (null, refund), ($"{untitled}", "{}"u8.ToArray()), (null, order)]));
+
+        FetchRequest fetch = new(partition, Offset.Zero, 1 << 20, TimeSpan.Zero);
+        using FetchResult read = await broker.Partitions.FetchAsync(fetch, CancellationToken.None);
+        Assert.Collection(
+            read.Slices.SelectMany(static slice => MarksIn(slice.Span.ToArray())),
+            Assert.Null,
+            static mark => Assert.Contains("'shop.Refund'", mark, StringComparison.Ordinal),
+            static mark => Assert.Contains("has no record name", mark, StringComparison.Ordinal),
+            Assert.Null);
+    }
+
+    [Fact]
+    public async Task A_leader_with_stale_metadata_does_not_reject_a_schema_that_was_just_added_to_the_subject()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(count: 2);
+        ISchemaRequests registry = cluster["n2"].Broker.Api.Schemas;
+        int id = await RegisterAsync(registry, "other", SchemaType.Json, "{}");
+        SchemaSubject required = new(SubjectStrategy.Fixed, "required");
+        await cluster.CreateAsync(new TopicSettings { SchemaValidation = SchemaValidation.Enforce, SchemaSubject = required }, 1, "n1");
+
+        cluster.Leader.Metadata.Cut();
+        await RegisterAsync(registry, "required", SchemaType.Json, "{}");
+        int reads = cluster.Leader.Metadata.Reads;
+        Task<PublishReceipt> publishing = cluster.Leader.PublishAsync(Framed(id, "{}"));
+        await Testing.Eventually.TrueAsync(() => cluster.Leader.Metadata.Reads > reads, "the leader starts to catch up");
+        cluster.Leader.Metadata.Mend();
+
+        Assert.Equal(default, (await publishing.WaitAsync(TimeSpan.FromMinutes(1))).Error);
+    }
+
+    private static async Task<int> RegisterAsync(ISchemaRequests registry, string subject, SchemaType type, string schema) =>
+        (await registry.RegisterAsync(subject, new SchemaDraft(type, schema, []), CancellationToken.None)).Value.Schema.Id;
+
+    private static Task<TopicPartition> RestrictAsync(TestBroker broker, string setting, SchemaValidation mode = SchemaValidation.Enforce)
+    {
+        Assert.True(SchemaSubject.TryParse(setting, out SchemaSubject subject));
+        return broker.CreateAsync("orders", new() { SchemaValidation = mode, SchemaSubject = subject });
     }
 
     private static async Task<(TopicPartition Partition, int Id)> PrepareAsync(TestBroker broker, SchemaValidation validation)

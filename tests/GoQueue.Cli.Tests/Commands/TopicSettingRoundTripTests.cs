@@ -38,7 +38,13 @@ public sealed class TopicSettingRoundTripTests(RunningBroker broker) : IClassFix
         new("deduplicationWindowMs", 120_000, "--deduplication-window=2m"),
         new("priorityWeights", "strict", "--priority-weights=Strict"),
         new("priorityUnit", "messages", "--priority-unit=Messages"),
-        new("schemaValidation", "enforce", "--schema-validation=Enforce"),
+        new(
+            "schemaSubject",
+            "record-name",
+            "--schema-subject=Record-Name",
+            "confluent.value.subject.name.strategy",
+            "io.confluent.kafka.serializers.subject.RecordNameStrategy"),
+        new("schemaValidation", "enforce", "--schema-validation=Enforce", "confluent.value.schema.validation", "true"),
         new("partitioner", "murmur2", "--partitioner=Murmur2"),
         new("tracing", "flagged+1%", "--tracing=Flagged+1%"),
     ];

@@ -62,7 +62,7 @@ public sealed class TopicSettingTextTests
         TopicConfiguration settings = new() { Retention = Timeout.InfiniteTimeSpan, SegmentBytes = 5, Cleanup = TopicCleanup.Delete, Flush = TopicFlush.None, FlushInterval = TimeSpan.FromSeconds(1) };
 
         Assert.Equal(
-            """{"retentionMs":-1,"retentionBytes":null,"segmentBytes":5,"segmentMs":null,"cleanupPolicy":"delete","maxMessageBytes":null,"flushMode":"none","flushIntervalMs":1000,"replicationFactor":null,"minInSyncReplicas":null,"uncleanLeaderElection":null,"maxAttempts":null,"visibilityMs":null,"retryBackoffMs":null,"retryBackoffType":null,"deadLetter":null,"deadLetterExpired":null,"timestampType":null,"timestampDifferenceMs":null,"deduplicationWindowMs":null,"priorityWeights":null,"priorityUnit":null,"schemaValidation":null,"partitioner":null,"tracing":null}""",
+            """{"retentionMs":-1,"retentionBytes":null,"segmentBytes":5,"segmentMs":null,"cleanupPolicy":"delete","maxMessageBytes":null,"flushMode":"none","flushIntervalMs":1000,"replicationFactor":null,"minInSyncReplicas":null,"uncleanLeaderElection":null,"maxAttempts":null,"visibilityMs":null,"retryBackoffMs":null,"retryBackoffType":null,"deadLetter":null,"deadLetterExpired":null,"timestampType":null,"timestampDifferenceMs":null,"deduplicationWindowMs":null,"priorityWeights":null,"priorityUnit":null,"schemaValidation":null,"schemaSubject":null,"partitioner":null,"tracing":null}""",
             TopicSettingText.ToJson(settings).ToJsonString());
     }
 }

@@ -99,6 +99,25 @@ public sealed class SchemaIsolationTests(TenantCluster cluster) : IClassFixture<
         Assert.Equal(Reply.Denied, (await new RestRequest("DELETE", path).SendAsync(Node, cluster.AcmeAdmin)).Error);
     }
 
+    [Theory]
+    [InlineData("by-topic", "topic-name", "by-topic-value")]
+    [InlineData("by-record", "record-name", "Invoice")]
+    [InlineData("by-both", "topic-record-name", "by-both-Invoice")]
+    [InlineData("by-subject", "subject:invoices", "invoices")]
+    public async Task A_required_subject_is_resolved_in_the_tenant_of_the_topic(string name, string schemaSubject, string subject)
+    {
+        const string Schema = """{"title":"Invoice"}""";
+        await SendAsync(cluster.AcmeAdmin, "POST", "/v1/topics", new { name, partitions = 1, schemaValidation = "enforce", schemaSubject });
+        int id = await RegisterAsync(cluster.AcmeAdmin, "unrelated", Schema, "JSON");
+        await RegisterAsync(Node.AdminKey, subject, Schema, "JSON");
+        RestRequest publish = new("POST", $"/v1/topics/{name}/publish", $$$"""{"value":{},"headers":{"schema-id":"{{{id}}}"}}""");
+
+        Assert.Equal("SCHEMA_MISMATCH", (await publish.SendAsync(Node, cluster.AcmeAdmin)).Error);
+
+        await RegisterAsync(cluster.AcmeAdmin, subject, Schema, "JSON");
+        Assert.Null((await publish.SendAsync(Node, cluster.AcmeAdmin)).Error);
+    }
+
     private async Task<int> RegisterAsync(string key, string subject, string schema, string schemaType = "AVRO") =>
         (await SendAsync(key, "POST", $"/schemas/subjects/{subject}/versions", new { schema, schemaType })).GetProperty("id").GetInt32();
 

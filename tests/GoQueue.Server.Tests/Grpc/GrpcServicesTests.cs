@@ -35,6 +35,7 @@ public sealed class GrpcServicesTests
             TimestampType = TimestampType.Append,
             TimestampDifferenceMs = 5000, DeduplicationWindowMs = 60_000, PriorityWeights = "5/4/3/2/1", PriorityUnit = PriorityUnit.Messages,
             RetryBackoffType = RetryBackoffType.Linear, DeadLetterExpired = true, SchemaValidation = SchemaValidation.Warn, Partitioner = Partitioner.Murmur2, Tracing = "flagged+1%",
+            SchemaSubject = "subject:Orders",
         };
         Topic made = (await host.Client.UnaryAsync<CreateTopicResponse>("CreateTopic", new CreateTopicRequest { Name = "b", Partitions = 2, Settings = settings })).Topic;
         Assert.Equal(settings, made.Settings);

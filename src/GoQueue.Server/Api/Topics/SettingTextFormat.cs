@@ -11,6 +11,7 @@ internal sealed record SettingTextFormat(Func<object, string> Format, Func<strin
     private static readonly Dictionary<Type, SettingTextFormat> Parsed = new()
     {
         [typeof(LaneWeights)] = OfParser<LaneWeights>(LaneWeights.TryParse, LaneWeights.Expected),
+        [typeof(SchemaSubject)] = OfParser<SchemaSubject>(SchemaSubject.TryParse, SchemaSubject.Expected),
         [typeof(TraceSampling)] = OfParser<TraceSampling>(TraceSampling.TryParse, TraceSampling.Expected),
     };
 

@@ -103,6 +103,11 @@ internal record TopicSettingsBody
     public string? SchemaValidation { get; init; }
 
     [Description(
+        "Subject under which the schema of a validated message must be registered: any, topic-name (TOPIC-value), record-name, "
+        + "topic-record-name, or subject:NAME. Default any.")]
+    public string? SchemaSubject { get; init; }
+
+    [Description(
         "How keys map to partitions: ranges (hash ranges; adding partitions moves few keys) or murmur2 (as in Kafka's Java client and "
         + "kafkajs). Default ranges.")]
     public string? Partitioner { get; init; }
