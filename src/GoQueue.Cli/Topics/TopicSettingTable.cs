@@ -1,3 +1,5 @@
+using GoQueue.Cli.Failures;
+
 namespace GoQueue.Cli.Topics;
 
 /// <summary>All topic settings. The options, the <c>--config</c> keys, and the table and JSON output are derived from this list.</summary>
@@ -178,7 +180,9 @@ internal static class TopicSettingTable
             "Subject under which the schema of a validated message must be registered: any, topic-name (TOPIC-value), record-name, "
             + "topic-record-name, or subject:NAME. Default: any.",
             static topic => topic.SchemaSubject,
-            static (topic, value) => topic with { SchemaSubject = value },
+            static (topic, value) => value is "" // gRPC would treat it as "unchanged"
+                ? throw CommandFailure.Usage("the schema subject is empty", "use any to remove the restriction")
+                : topic with { SchemaSubject = value },
             placeholder: "STRATEGY") with
         {
             DescribeOrder = 1,

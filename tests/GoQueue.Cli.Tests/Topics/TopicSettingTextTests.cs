@@ -45,6 +45,7 @@ public sealed class TopicSettingTextTests
     [InlineData("segmentMs=-1", "'-1'")]
     [InlineData("cleanupPolicy=1", "'1'")]
     [InlineData("cleanupPolicy=delete,compact", "'delete,compact'")]
+    [InlineData("schemaSubject=", "is empty")]
     [InlineData("flushMode=sometimes", "'sometimes'")]
     [InlineData("retentionHours=NaN", "'NaN'")]
     [InlineData("retentionMs=99999999999999999999", "'99999999999999999999'")]
