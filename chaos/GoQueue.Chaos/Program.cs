@@ -13,7 +13,7 @@ catch (UsageException mistake)
 }
 catch (Exception failure) when (failure is HarnessException or IOException or UnauthorizedAccessException)
 {
-    // Files that the command line names: their messages say which and why.
+    // For file errors, the message already names the file and the cause.
     await Console.Error.WriteLineAsync(failure.Message);
     return 2;
 }

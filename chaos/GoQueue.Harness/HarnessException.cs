@@ -1,4 +1,4 @@
 namespace GoQueue.Harness;
 
-/// <summary>A scenario cannot go on, or did not see what it must see; the message is all there is to say.</summary>
+/// <summary>A scenario cannot continue or an expectation failed. The message is sufficient without a stack trace.</summary>
 public sealed class HarnessException(string message) : Exception(message);

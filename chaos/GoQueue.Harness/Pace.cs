@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace GoQueue.Harness;
 
-/// <summary>Says how many messages are due at a steady rate. After a pause it does not catch up more than a second's worth.</summary>
+/// <summary>Paces work at a steady rate. After a stall, it catches up by at most one second's worth.</summary>
 internal sealed class Pace(double perSecond)
 {
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(5);
@@ -10,7 +10,7 @@ internal sealed class Pace(double perSecond)
     private long last = Stopwatch.GetTimestamp();
     private double credit;
 
-    /// <summary>Waits until at least one is due; answers how many are.</summary>
+    /// <summary>Waits until at least one message is due and returns how many are.</summary>
     public async Task<int> DueAsync(CancellationToken cancellationToken)
     {
         await WaitAsync(cancellationToken);
@@ -19,14 +19,14 @@ internal sealed class Pace(double perSecond)
         return due;
     }
 
-    /// <summary>Waits until one is due, and takes only that: what came due meanwhile is there for the next call.</summary>
+    /// <summary>Waits for and consumes one permit. Other permits remain for later calls.</summary>
     public async Task NextAsync(CancellationToken cancellationToken)
     {
         await WaitAsync(cancellationToken);
         credit--;
     }
 
-    /// <summary>Does something whenever it is due, one after the other, until told to stop: it ends between two.</summary>
+    /// <summary>Runs an action sequentially at the paced rate until cancelled. A running action is not interrupted.</summary>
     public async Task RunAsync(Func<Task> once, CancellationToken stop)
     {
         try
@@ -39,7 +39,7 @@ internal sealed class Pace(double perSecond)
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // told to stop
+            // Cancellation is the normal way to stop.
         }
     }
 
@@ -47,7 +47,7 @@ internal sealed class Pace(double perSecond)
     {
         while (true)
         {
-            // Whoever is slower than the pace never waits, and must hear of the end all the same.
+            // A caller slower than the rate never waits, but must still observe cancellation.
             cancellationToken.ThrowIfCancellationRequested();
             long now = Stopwatch.GetTimestamp();
             credit = Math.Min(credit + (Stopwatch.GetElapsedTime(last, now).TotalSeconds * perSecond), Math.Max(perSecond, 1));

@@ -7,8 +7,8 @@ internal static class Wait
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Returns how long it took until <paramref name="isSo"/> answered true.</summary>
-    /// <exception cref="HarnessException">It did not in time; <paramref name="what"/> says what was waited for.</exception>
+    /// <summary>Waits until <paramref name="isSo"/> returns true, and returns the elapsed time.</summary>
+    /// <exception cref="HarnessException">The wait timed out. The message includes <paramref name="what"/>.</exception>
     public static async Task<TimeSpan> UntilAsync(string what, TimeSpan patience, Func<Task<bool>> isSo, CancellationToken cancellationToken)
     {
         long began = Stopwatch.GetTimestamp();

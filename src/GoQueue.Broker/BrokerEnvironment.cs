@@ -11,66 +11,72 @@ using Microsoft.Extensions.Logging;
 
 namespace GoQueue.Broker;
 
-/// <summary>What the broker takes from its host. The simulator brings its own of each.</summary>
+/// <summary>The dependencies that the host provides to the broker. The simulator substitutes all of them.</summary>
 public sealed record BrokerEnvironment
 {
-    /// <summary>Turns of the partitions: they write and flush.</summary>
+    /// <summary>Runs the partition loops, which write and fsync.</summary>
     public required ITurnScheduler Committers { get; init; }
 
-    /// <summary>Work that reads old data from the disk, apart from the committers so that neither waits for the other.</summary>
+    /// <summary>Runs disk reads of older data. Separate from the committers so that reads and writes do not block each other.</summary>
     public required ITurnScheduler Readers { get; init; }
 
     /// <summary>
-    /// Opening, closing and removal of partitions: thousands at a time, each with several flushes, which file systems merge when they come together. No publish and no read waits behind them. Null: the
-    /// two above do it.
+    /// Opens, closes and deletes partitions without blocking publishes or reads. There can be thousands at a time, each with several
+    /// fsyncs, which file systems merge when they are concurrent. Null uses <c>Committers</c> and <c>Readers</c>.
     /// </summary>
     public ITurnScheduler? Openers { get; init; }
 
     public required TimeProvider Time { get; init; }
 
-    /// <summary>By which members of groups are alive. Null: <see cref="Time"/>; another one where a host moves that ahead of the processes around it.</summary>
+    /// <summary>
+    /// The clock for group member sessions. Null uses <see cref="Time"/>. Set it when the host advances that clock ahead of other
+    /// processes.
+    /// </summary>
     public TimeProvider? Sessions { get; init; }
 
-    /// <summary>Timers that may fire early, so that several fire together. Null: those of <see cref="Time"/>.</summary>
+    /// <summary>Provides timers that may fire early so that they can be coalesced. Null uses <see cref="Time"/>.</summary>
     public TimeProvider? EarlyTimers { get; init; }
 
-    /// <summary>For the pauses of loops that look around several times a second.</summary>
+    /// <summary>Provides the timers for loops that poll several times a second.</summary>
     internal TimeProvider Rounds => EarlyTimers ?? Time;
 
-    /// <summary>The processors have hardly any time left. Any thread, and quick. Default: never.</summary>
+    /// <summary>Returns true when the CPUs are nearly saturated. Must be thread-safe and fast. The default always returns false.</summary>
     public Func<bool> IsMachineBusy { get; init; } = static () => false;
 
-    /// <summary>Fresh random ids, for topics.</summary>
+    /// <summary>Generates random topic ids.</summary>
     public required Func<Guid> NewId { get; init; }
 
     public required ILogger Logger { get; init; }
 
     public required BrokerMetrics Metrics { get; init; }
 
-    /// <summary>What the node may hold in buffers and caches. Default: nothing bounds them together.</summary>
+    /// <summary>The node's combined memory limit for buffers and caches. Unlimited by default.</summary>
     public MemoryBudget Memory { get; init; } = MemoryBudget.Unlimited;
 
-    /// <summary>Null: what tenants write is never flushed in pieces.</summary>
+    /// <summary>Tracks the tenants that are writing. If null, their writes are never split into several fsyncs.</summary>
     public WritingTenants? Writing { get; init; }
 
-    /// <summary>The other nodes; null for a node alone, whose partitions have one replica.</summary>
+    /// <summary>The transport to other nodes. Null on a standalone node, whose partitions have one replica.</summary>
     public IPeerTransport? Peers { get; init; }
 
     /// <summary>
-    /// Who can say whether this node still leads what it believes to lead; the same object as the metadata log. Null: nobody is asked, and refusals of a leader
-    /// that was deposed and does not know it are final.
+    /// Used to confirm that this node still leads a partition; the same object as the metadata log. If null, leadership is not confirmed,
+    /// and rejections by a stale leader are final.
     /// </summary>
     public IMetadataQuorum? Quorum { get; init; }
 
-    /// <summary>Is told of the elections that this node decides as the controller and after which acknowledged records may be missing. Must be quick. Null: only the log says so.</summary>
+    /// <summary>
+    /// Called when this node, as controller, decides an election that may lose acknowledged records. Must be fast. If null, the election is
+    /// only logged.
+    /// </summary>
     public Action<PartitionChange>? UncleanElections { get; init; }
 
-    /// <summary>Where steps in the lives of messages are told; null: nothing is recorded.</summary>
+    /// <summary>Receives message trace events. Null disables tracing.</summary>
     internal TraceNotes? Traces { get; init; }
 
-    /// <summary>This process's registration; set when it is made.</summary>
+    /// <summary>The broker epoch of this process, set on registration.</summary>
     public RegisteredEpoch Registration { get; init; } = new();
 
-    /// <summary>What the others say of this node's clock; filled where it is registered.</summary>
+    /// <summary>The cluster's estimate of this node's clock skew, updated by the broker registration.</summary>
     public AgreedTime Agreed { get; init; } = new();
 }

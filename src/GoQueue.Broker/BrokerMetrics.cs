@@ -42,7 +42,7 @@ public sealed class BrokerMetrics : IDisposable
     private readonly Histogram<long> groupBytes;
     private readonly Histogram<double> rebalanceSeconds;
 
-    /// <summary>Why publishes are refused. These labels are there before the first refusal, as counters without labels are.</summary>
+    /// <summary>Common publish rejection codes. Their series are exported from zero, like counters without labels.</summary>
     private static readonly ErrorCode[] UsualRefusals =
     [
         ErrorCode.MessageTooLarge, ErrorCode.CorruptBatch, ErrorCode.MalformedRequest, ErrorCode.UnsupportedCompression, ErrorCode.DecompressionTooLarge, ErrorCode.InvalidArgument, ErrorCode.PreconditionFailed,
@@ -50,13 +50,11 @@ public sealed class BrokerMetrics : IDisposable
         ErrorCode.Overloaded, ErrorCode.NotLeader, ErrorCode.ShuttingDown, ErrorCode.DiskFull, ErrorCode.NotEnoughReplicas, ErrorCode.StorageFailure,
     ];
 
-    /// <summary>Of requests that other nodes answer, or that are answered for them.</summary>
+    /// <summary>Metrics for requests forwarded to or from other nodes.</summary>
     internal ForwardingMetrics Forwarding { get; }
 
-    /// <summary>Of consumer groups.</summary>
     internal DeliveryMetrics Groups { get; }
 
-    /// <summary>Of delayed messages.</summary>
     internal DelayedMetrics Delayed { get; }
 
     internal TransactionMetrics Transactions { get; }
@@ -133,7 +131,9 @@ public sealed class BrokerMetrics : IDisposable
         }
     }
 
-    /// <summary>A counter without labels is there before its first event: an alert on its increase would miss that one.</summary>
+    /// <summary>
+    /// Exports counters without labels as zero at startup. Otherwise an alert on their increase would miss the first event.
+    /// </summary>
     internal static void ShowFromZero(params ReadOnlySpan<Counter<long>> counters)
     {
         foreach (Counter<long> counter in counters)
@@ -142,10 +142,10 @@ public sealed class BrokerMetrics : IDisposable
         }
     }
 
-    /// <summary>A gauge over state that somebody else owns; read when the metrics are scraped.</summary>
+    /// <summary>Registers a gauge whose value is read on each scrape.</summary>
     public void Observe(string name, string? unit, string description, Func<long> value) => meter.CreateObservableGauge(name, value, unit, description);
 
-    /// <summary>The same for a number that only grows.</summary>
+    /// <summary>Registers a monotonic counter whose value is read on each scrape.</summary>
     public void ObserveCount(string name, string description, Func<long> value) => meter.CreateObservableCounter(name, value, null, description);
 
     internal void Rebalanced(TimeSpan took) => rebalanceSeconds.Record(took.TotalSeconds);
@@ -171,7 +171,7 @@ public sealed class BrokerMetrics : IDisposable
 
     internal void Flushed(TimeSpan duration) => flushSeconds.Record(duration.TotalSeconds);
 
-    /// <summary>Also for the server, which refuses some before a partition sees them.</summary>
+    /// <summary>Counts a rejected publish. Public because the server rejects some publishes before they reach a partition.</summary>
     public void PublishRefused(ErrorCode code) => refusals.Add(1, Label(code));
 
     private static KeyValuePair<string, object?> Label(ErrorCode code) => new("code", ErrorCodes.Name(code));

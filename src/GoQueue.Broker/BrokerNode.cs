@@ -12,8 +12,8 @@ using GoQueue.Storage.Directories;
 namespace GoQueue.Broker;
 
 /// <summary>
-/// The broker part of one node: its partitions and the request ports over them. Made by <see cref="OpenAsync"/>, which returns when
-/// every partition has recovered; ended by <see cref="CloseAsync"/>, which answers what is waiting, flushes and marks each log clean.
+/// The broker of one node: its partitions and their request interfaces. <see cref="OpenAsync"/> returns when every partition has recovered.
+/// <see cref="CloseAsync"/> completes pending requests, flushes each log and marks it clean.
 /// </summary>
 /// <remarks>The metadata log and the schedulers belong to the host and outlive the broker.</remarks>
 public sealed class BrokerNode : IAsyncDisposable
@@ -44,23 +44,23 @@ public sealed class BrokerNode : IAsyncDisposable
     /// <summary>The partitions open here, in order, for the simulator.</summary>
     internal IEnumerable<PartitionLoop> Replicas => partitions.InOrder();
 
-    /// <summary>Those of them for which time has to pass.</summary>
+    /// <summary>The open partitions that need periodic ticks.</summary>
     internal IReadOnlyList<PartitionLoop> Watched => partitions.Watched;
 
     /// <summary>
-    /// Names who is told that a partition's log failed here: the leadership and the place in the in-sync set go to others
-    /// (<see cref="Controller.ClusterMember.ReportFailureAsync"/>). The receiver must be quick; it is called from a turn.
+    /// Sets the callback for a local partition log failure, so that the replica can leave the ISR and hand over leadership
+    /// (<see cref="Controller.ClusterMember.ReportFailureAsync"/>). The callback runs on the partition loop and must be fast.
     /// </summary>
     public void OnPartitionFailure(Action<TopicPartition> receiver) => replication.FailureReceiver = receiver;
 
-    /// <summary>After <see cref="CloseAsync"/>: everything that was acknowledged is on the disk, for the marker of a clean stop.</summary>
+    /// <summary>After <see cref="CloseAsync"/>, true if all acknowledged data is on disk. Required for the clean-shutdown marker.</summary>
     public bool IsClosedCleanly => hasWorkEnded && partitions.IsClosedCleanly;
 
-    /// <summary>Tells the fetchers that the registration was made or a link came up, so that nothing waits for the end of a pause.</summary>
+    /// <summary>Makes the replica fetchers skip their backoff. Call after registration or when a peer link comes up.</summary>
     public void RetryReplicationNow() => replication.RetryNow();
 
-    /// <summary>Works on redrives of dead letters, those that others left among them, until it is cancelled: before the node is closed.</summary>
-    /// <param name="ended">Told of each that is over. Must be quick.</param>
+    /// <summary>Runs dead-letter redrives, including those abandoned by other nodes. Cancel it before closing the node.</summary>
+    /// <param name="ended">Called when a redrive finishes. Must be fast.</param>
     public Task RedriveAsync(Action<Redrive> ended, CancellationToken stopping) => Services.Redrives.RunAsync(ended, stopping);
 
     /// <summary>Exchanges quota usage with the other nodes until cancelled. Cancel it before closing the node.</summary>
@@ -89,10 +89,12 @@ public sealed class BrokerNode : IAsyncDisposable
         return node;
     }
 
-    /// <summary>Returns when the partitions here are as the metadata of <paramref name="version"/> says: those that it has this node lead take requests.</summary>
+    /// <summary>
+    /// Completes when the local partitions reflect metadata version <paramref name="version"/> and those led by this node accept requests.
+    /// </summary>
     public Task ReachedAsync(long version) => partitions.ReachedAsync(version);
 
-    /// <summary>Stops taking requests, answers those taken, closes every partition cleanly. Idempotent.</summary>
+    /// <summary>Stops accepting requests, completes the accepted ones and closes every partition cleanly. Idempotent.</summary>
     /// <param name="hurry">
     /// Cancelled when there is no time left. Background work is then abandoned, open partitions are only flushed, and the next start
     /// verifies the ends of their logs.

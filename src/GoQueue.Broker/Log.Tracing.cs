@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace GoQueue.Broker;
 
-/// <summary>The recorded lives of messages, ids 2110-2119.</summary>
+/// <summary>Message tracing, ids 2110-2119.</summary>
 internal static partial class Log
 {
     [LoggerMessage(2110, LogLevel.Warning, "Trace events could not be written; they are dropped until writes to the disk succeed again")]

@@ -40,7 +40,7 @@ public sealed class Authorities
         X509ChainPolicy policy = new()
         {
             TrustMode = X509ChainTrustMode.CustomRootTrust,
-            RevocationMode = X509RevocationMode.NoCheck, // an authority of one's own publishes no lists
+            RevocationMode = X509RevocationMode.NoCheck, // A private CA publishes no revocation lists.
             DisableCertificateDownloads = true,
         };
         policy.CustomTrustStore.AddRange(trusted);

@@ -17,7 +17,7 @@ public enum CertificateUse
 /// <summary>Issues certificates with P-256 keys, which all modern TLS libraries support.</summary>
 public static class CertificateMaker
 {
-    /// <summary>Clocks differ; a new certificate has to be valid on all of them.</summary>
+    /// <summary>New certificates are backdated by this much so that they are valid despite clock skew.</summary>
     private static readonly TimeSpan ClockSkew = TimeSpan.FromHours(1);
 
     /// <summary>Creates a CA that issues certificates directly, without intermediates.</summary>
@@ -87,7 +87,7 @@ public static class CertificateMaker
         return names.Build();
     }
 
-    /// <summary>Positive, and random enough that no two are the same.</summary>
+    /// <summary>Returns a positive serial number with enough random bits to be unique.</summary>
     private static byte[] SerialNumber()
     {
         byte[] number = RandomNumberGenerator.GetBytes(16);

@@ -39,8 +39,8 @@ public sealed class KeyPair
                 $"the key in {(key ?? certificate).Path} does not match the certificate in {certificate.Path} ({all[0].Subject}): specify the key that this certificate was requested with, or request a new one");
     }
 
-    /// <summary>The certificates of a file, which may be PEM or one in binary form.</summary>
-    /// <exception cref="CertificateException">There are none.</exception>
+    /// <summary>Reads the certificates from a PEM file, or a single certificate from a binary (DER) file.</summary>
+    /// <exception cref="CertificateException">The file contains no certificate.</exception>
     internal static X509Certificate2Collection CertificatesOf(StoredFile file)
     {
         X509Certificate2Collection all = [];
@@ -114,7 +114,7 @@ public sealed class KeyPair
         }
     }
 
-    /// <summary>Windows shows no certificate whose key is only in memory.</summary>
+    /// <summary>Reimports the certificate on Windows, which cannot present a certificate whose key exists only in memory.</summary>
     private static X509Certificate2 Usable(X509Certificate2 certificate)
     {
         if (!OperatingSystem.IsWindows())

@@ -2,12 +2,12 @@ using System.Security.Cryptography;
 
 namespace GoQueue.Certificates;
 
-/// <summary>Private keys in PEM.</summary>
+/// <summary>Reads private keys in PEM format.</summary>
 internal static class PrivateKeyText
 {
     private const string Encrypted = "-----BEGIN ENCRYPTED PRIVATE KEY-----";
 
-    /// <exception cref="CertificateException">There is no key, or it cannot be opened.</exception>
+    /// <exception cref="CertificateException">The file contains no key, or the key cannot be decrypted or parsed.</exception>
     public static AsymmetricAlgorithm Read(StoredFile file, string? password, string? passwordPath)
     {
         string text = file.Pem;

@@ -7,7 +7,7 @@ namespace GoQueue.Certificates;
 /// <param name="Content">The whole content.</param>
 public sealed record StoredFile(string Path, byte[] Content)
 {
-    /// <summary>A bundle of all public authorities has a quarter of that.</summary>
+    /// <summary>The maximum file size. A bundle of all public CAs is about a quarter of this.</summary>
     private const int MaxBytes = 1 << 20;
 
     /// <summary>The content as text, decoded according to its byte order mark.</summary>
@@ -20,7 +20,7 @@ public sealed record StoredFile(string Path, byte[] Content)
         }
     }
 
-    /// <summary>As PEM. Files that were joined without an end of line between them are common.</summary>
+    /// <summary>The content as PEM. Restores the line break that is often missing between concatenated files.</summary>
     internal string Pem => Text.Replace("----------", "-----\n-----", StringComparison.Ordinal);
 
     /// <summary>Reads a file.</summary>

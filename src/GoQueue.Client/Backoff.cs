@@ -1,9 +1,9 @@
 namespace GoQueue.Client;
 
-/// <summary>Pauses between tries: doubling from a first to a longest one, each drawn between half and whole so that clients spread out.</summary>
+/// <summary>Capped exponential backoff with jitter: each delay is randomized between 50% and 100% to spread out clients.</summary>
 internal static class Backoff
 {
-    /// <param name="failures">Tries that failed so far, from 1.</param>
+    /// <param name="failures">The number of failed attempts, at least 1.</param>
     public static TimeSpan After(int failures, GoQueueClientOptions options)
     {
         double doubled = options.RetryBackoff.Ticks * Math.Pow(2, Math.Clamp(failures - 1, 0, 40));

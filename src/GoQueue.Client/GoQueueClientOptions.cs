@@ -59,12 +59,12 @@ public sealed record GoQueueClientOptions
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>
-    /// Messages go by <see cref="HttpClient"/> as all other calls do, instead of by the client's own, quicker HTTP/2. The switch <c>GoQueue.Client.UseHttpClient</c> of
-    /// <see cref="AppContext"/> sets it for a whole program.
+    /// Whether message traffic uses <see cref="HttpClient"/>, like all other calls, instead of the client's faster built-in HTTP/2. The
+    /// <see cref="AppContext"/> switch <c>GoQueue.Client.UseHttpClient</c> enables this for the whole process.
     /// </summary>
     internal bool UsesHttpClient { get; init; } = AppContext.TryGetSwitch("GoQueue.Client.UseHttpClient", out bool isOn) && isOn;
 
-    /// <summary>The addresses as absolute URIs. All mistakes are reported at once.</summary>
+    /// <summary>Validates the options and returns the addresses as absolute URIs. All errors are reported together.</summary>
     /// <exception cref="ArgumentException">An option is outside its bounds.</exception>
     internal IReadOnlyList<Uri> Validate()
     {
@@ -94,8 +94,8 @@ public sealed record GoQueueClientOptions
         return addresses;
     }
 
-    /// <summary>With what the files of TLS hold.</summary>
-    /// <exception cref="ArgumentException">One cannot be used; says why.</exception>
+    /// <summary>Returns a copy with the TLS files loaded.</summary>
+    /// <exception cref="ArgumentException">A TLS file is unusable.</exception>
     internal GoQueueClientOptions WithFilesRead()
     {
         try

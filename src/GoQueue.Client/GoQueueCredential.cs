@@ -56,7 +56,7 @@ public sealed class GoQueueCredential
     /// <summary>Returns a placeholder instead of the credential.</summary>
     public override string ToString() => "(hidden)";
 
-    /// <summary>The header that carries it.</summary>
+    /// <summary>Returns the value of the Authorization header.</summary>
     internal string ToHeader() => "Bearer " + get();
 
     private static string Checked(string text, string where)

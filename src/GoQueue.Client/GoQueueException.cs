@@ -31,12 +31,16 @@ public sealed class GoQueueException : Exception
     /// </summary>
     public LogTruncation? Truncation { get; init; }
 
-    /// <summary>With <see cref="ErrorCode.NotLeader"/> and <see cref="ErrorCode.FencedLeaderEpoch"/>: who leads, if that node knows.</summary>
+    /// <summary>
+    /// For <see cref="ErrorCode.NotLeader"/> and <see cref="ErrorCode.FencedLeaderEpoch"/>: the current leader, if the node knows it.
+    /// </summary>
     internal LeaderHint? Leader { get; init; }
 
-    /// <summary>With <see cref="ErrorCode.LogTruncated"/>: what the node says of its log.</summary>
+    /// <summary>For <see cref="ErrorCode.LogTruncated"/>: the diverging epoch and its end offset.</summary>
     internal Divergence? Divergence { get; init; }
 
-    /// <summary>The same failure for another waiter: an exception object is thrown once only, because throwing writes its stack trace.</summary>
+    /// <summary>
+    /// Copies the exception for another waiter. An instance is thrown only once, because throwing overwrites its stack trace.
+    /// </summary>
     internal GoQueueException Copy() => new(Code, Detail, InnerException) { Truncation = Truncation };
 }

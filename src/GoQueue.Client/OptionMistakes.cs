@@ -1,6 +1,6 @@
 namespace GoQueue.Client;
 
-/// <summary>Collects what is wrong with a set of options, so that all of it is said at once.</summary>
+/// <summary>Collects option validation errors so that they can be reported together.</summary>
 internal sealed class OptionMistakes
 {
     private readonly List<string> found = [];
@@ -19,7 +19,7 @@ internal sealed class OptionMistakes
     public void UnlessDuration(TimeSpan value, string name) =>
         Unless(value > TimeSpan.Zero && value <= TimeSpan.FromDays(1), $"{name} is {value}; it must be greater than zero and at most a day");
 
-    /// <exception cref="ArgumentException">Something was found.</exception>
+    /// <exception cref="ArgumentException">At least one option is invalid.</exception>
     public void Throw(string what)
     {
         if (found.Count > 0)

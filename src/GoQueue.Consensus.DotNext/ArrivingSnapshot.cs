@@ -2,9 +2,9 @@ using GoQueue.Consensus.Core;
 
 namespace GoQueue.Consensus.DotNext;
 
-/// <summary>Some bytes of a snapshot.</summary>
-/// <param name="Index">Of the last entry that the snapshot stands for; 0 for no snapshot.</param>
-/// <param name="TotalBytes">Of the whole.</param>
+/// <summary>A chunk of a snapshot.</summary>
+/// <param name="Index">The index of the last entry that the snapshot covers; 0 if there is no snapshot.</param>
+/// <param name="TotalBytes">The size of the whole snapshot.</param>
 internal readonly record struct SnapshotPiece(long Index, long TotalBytes, long Position, ReadOnlyMemory<byte> Data)
 {
     public static SnapshotPiece Of(RaftSnapshot snapshot, long position, int maxBytes)
@@ -14,7 +14,7 @@ internal readonly record struct SnapshotPiece(long Index, long TotalBytes, long 
     }
 }
 
-/// <summary>A snapshot that comes from one member, piece by piece. Nothing of it counts before all of it is here and sound.</summary>
+/// <summary>Assembles a snapshot from the chunks that one member sends. The snapshot is used only when it is complete and valid.</summary>
 internal sealed class ArrivingSnapshot(MemberId from, in SnapshotPiece first)
 {
     private readonly byte[] bytes = new byte[first.TotalBytes];
@@ -27,7 +27,7 @@ internal sealed class ArrivingSnapshot(MemberId from, in SnapshotPiece first)
 
     public bool IsOf(MemberId sender, in SnapshotPiece piece) => from == sender && piece.Index == Index && piece.TotalBytes == bytes.Length;
 
-    /// <summary>A piece that does not go on from the others changes nothing.</summary>
+    /// <summary>Appends a chunk. Ignores a chunk that does not start where the previous one ended.</summary>
     public void Add(in SnapshotPiece piece)
     {
         if (piece.Position == Held && piece.Data.Length <= bytes.Length - Held)
@@ -37,6 +37,6 @@ internal sealed class ArrivingSnapshot(MemberId from, in SnapshotPiece first)
         }
     }
 
-    /// <summary>Null when it is not what was announced.</summary>
+    /// <summary>Parses the snapshot. Returns null if it is invalid or does not have the announced index.</summary>
     public RaftSnapshot? Read() => RaftSnapshot.TryParse(bytes) is { } read && read.Index == Index ? read : null;
 }

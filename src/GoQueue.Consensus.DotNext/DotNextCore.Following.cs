@@ -6,23 +6,24 @@ using GoQueue.Metadata.Quorum;
 namespace GoQueue.Consensus.DotNext;
 
 /// <content>
-/// DotNext knows voters only. Every other member asks for the decided log itself, over the peer port; one that is being made a voter also gets what is not decided
-/// yet, because it may be the one whose copy decides it. A voter asks too when it needs a snapshot: a request of DotNext has no time for a large one.
+/// Pull replication. DotNext knows only voters, so learners fetch the committed log themselves over the peer port. A learner that is being
+/// promoted also receives uncommitted entries, because its copy may be needed to commit them. Voters fetch snapshots the same way, because
+/// DotNext's request timeout is too short for a large snapshot.
 /// </content>
 internal sealed partial class DotNextCore
 {
     private static readonly TimeSpan NewsPatience = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan FollowTimeout = TimeSpan.FromSeconds(10); // a snapshot may be on its way
+    private static readonly TimeSpan FollowTimeout = TimeSpan.FromSeconds(10); // Allows time for a snapshot transfer.
 
-    /// <summary>Named by the last answer; null for a voter, whom DotNext tells.</summary>
+    /// <summary>The leader named in the last follow response. Null on a voter, which learns the leader from DotNext.</summary>
     private MemberId? followed;
 
-    /// <summary>The leader has a snapshot only of what this voter needs next.</summary>
+    /// <summary>True if the next entries that this voter needs exist only in the leader's snapshot.</summary>
     private bool needsSnapshot;
     private ArrivingSnapshot? arriving;
-    private readonly Dictionary<MemberId, RaftSnapshot> sending = []; // each to its end, also when there is a newer one
+    private readonly Dictionary<MemberId, RaftSnapshot> sending = []; // A transfer finishes even if a newer snapshot exists.
 
-    /// <summary>DotNext came to the point where it would send a snapshot.</summary>
+    /// <summary>Called when DotNext on the leader would send a snapshot to this member.</summary>
     public void NoteNeedOfSnapshot() => Ask(() => needsSnapshot = true);
 
     private void ServeFollowers() => environment.Peers?.OnCall(PeerMessageKind.RaftFollow, AnswerFollowerAsync);
@@ -52,7 +53,7 @@ internal sealed partial class DotNextCore
         }
     }
 
-    /// <summary>Completes when there is something that the member does not have.</summary>
+    /// <summary>Returns a task that completes when there are new entries or a new commit index for the member.</summary>
     private Task NewsFor(MemberId from, FollowQuestion question)
     {
         if (leadingTerm == hard.Term)
@@ -108,13 +109,16 @@ internal sealed partial class DotNextCore
             catch (IOException)
             {
                 arriving = null;
-                turn++; // no room, or a snapshot that cannot be read: once more, from somebody else
+                turn++; // Disk full or unreadable snapshot: retry with another member.
                 await Task.Delay(RetryDelay, environment.Time, CancellationToken.None);
             }
         }
     }
 
-    /// <summary>Null for a voter that DotNext serves. The leader is asked first, because it learns from the question how far this member is.</summary>
+    /// <summary>
+    /// Builds the next follow request, or returns null for a voter that DotNext replicates to. Prefers the leader as the target, because
+    /// the request also reports this member's progress.
+    /// </summary>
     private (MemberId To, FollowQuestion Question)? Question(int turn)
     {
         if (installing is not null || (Active.IsVoter(Self) && !needsSnapshot))
@@ -160,11 +164,11 @@ internal sealed partial class DotNextCore
 
             arriving = null;
             await AskAsync<long>(done => Follow(answer, done));
-            return answer.Leader is null || answer.Leader == to; // else the leader is asked next
+            return answer.Leader is null || answer.Leader == to; // Otherwise the next request goes to the leader.
         }
     }
 
-    /// <summary>False when it brought nothing.</summary>
+    /// <summary>Processes a snapshot chunk. Returns false if the transfer made no progress.</summary>
     private async Task<bool> TakeAsync(MemberId from, SnapshotPiece piece)
     {
         if (piece.TotalBytes > options.MaxSnapshotBytes)
@@ -192,7 +196,8 @@ internal sealed partial class DotNextCore
 
     private void Follow(FollowAnswer answer, TaskCompletionSource<long> done)
     {
-        // A voter has its terms from DotNext, and its entries too: unless it has decided more than DotNext knows, and needs no snapshot after all.
+        // A voter gets its terms and entries from DotNext. It accepts entries here only if it has committed more than DotNext knows and
+        // therefore needs no snapshot after all.
         bool isServed = Active.IsVoter(Self) && (!needsSnapshot || answer.Term != hard.Term);
         if (isServed || answer.Term < hard.Term || installing is not null || answer.Start > Log.LastIndex + 1)
         {

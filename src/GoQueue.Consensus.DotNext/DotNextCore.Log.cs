@@ -4,26 +4,29 @@ using GoQueue.Metadata.Quorum;
 
 namespace GoQueue.Consensus.DotNext;
 
-/// <content>Entries: taken from the leader or made here, flushed, counted, decided.</content>
+/// <content>Appending, flushing and committing log entries, on the leader and on followers.</content>
 internal sealed partial class DotNextCore
 {
     private readonly List<(long Index, TaskCompletionSource<long> Answer)> commitWaiters = [];
     private TaskCompletionSource moved = NewSignal();
 
-    /// <summary>The log agrees with that of the leader of <see cref="verifiedTerm"/> up to here.</summary>
+    /// <summary>The highest index at which the log is known to match that of the leader of <see cref="verifiedTerm"/>.</summary>
     private long verified;
     private long verifiedTerm = -1;
 
-    /// <summary>What a leader said is decided; it may be more than this member holds.</summary>
+    /// <summary>The commit index reported by a leader. It may exceed this member's last index.</summary>
     private long toldCommit;
     private long written;
 
-    /// <summary>What DotNext may send, and tell others that it has: written, and maybe not flushed yet. Nobody counts it before it is.</summary>
+    /// <summary>
+    /// The last index that DotNext may replicate and advertise. Entries up to it are written but may not be flushed; they count towards a
+    /// commit only once flushed.
+    /// </summary>
     public long Written => Volatile.Read(ref written);
 
     /// <summary>
-    /// Entries from the leader, behind one that was found to agree. Completes when they are written, so that a slow flush holds up no sign of life; the leader counts
-    /// them when it hears that they are flushed (<see cref="Acknowledge"/>).
+    /// Appends entries from the leader after a matching entry. Completes when they are written, so that a slow flush does not delay
+    /// heartbeats. The leader counts the entries only when this member reports them as flushed (<see cref="Acknowledge"/>).
     /// </summary>
     public Task StoreAsync(IReadOnlyList<LogItem> batch, long start) => AskAsync<long>(answer =>
     {
@@ -37,11 +40,11 @@ internal sealed partial class DotNextCore
         AnswerWhenWritten(last, answer);
         if (batch.Count == 0 || last <= durable)
         {
-            Acknowledge(); // else the flush does
+            Acknowledge(); // Otherwise the acknowledgement follows the flush.
         }
     });
 
-    /// <summary>Decided by the leader, as far as this member's log is known to agree with its.</summary>
+    /// <summary>Adopts the leader's commit index, up to the index at which the two logs are known to match.</summary>
     public void NoteCommit(long index) => Ask(() => TakeCommit(index));
 
     public Task WaitForCommitAsync(long index, CancellationToken token) => commit >= index && !token.IsCancellationRequested
@@ -60,7 +63,10 @@ internal sealed partial class DotNextCore
             },
             token);
 
-    /// <summary>What is new goes behind what agrees; only where terms conflict the log is cut. Answers the last index that is known to agree now.</summary>
+    /// <summary>
+    /// Appends the new entries after the matching prefix, and truncates the log only on a term conflict. Returns the last index that is now
+    /// known to match.
+    /// </summary>
     private long Take(IReadOnlyList<LogItem> batch, long start)
     {
         needsSnapshot = false;
@@ -106,7 +112,7 @@ internal sealed partial class DotNextCore
         {
             lock (gate)
             {
-                Volatile.Write(ref written, Log.LastIndex); // what found no room is gone from there by now
+                Volatile.Write(ref written, Log.LastIndex); // Entries that did not fit on disk have already left the log.
                 if (leadingTerm == hard.Term)
                 {
                     AskRound();
@@ -133,7 +139,10 @@ internal sealed partial class DotNextCore
         FollowCommit();
     }
 
-    /// <summary>What the leader decided and this member has on its device, in a log that agrees so far.</summary>
+    /// <summary>
+    /// Advances a follower's commit index over entries that the leader has committed, that match the leader's log and that are flushed
+    /// here.
+    /// </summary>
     private void FollowCommit()
     {
         if (leadingTerm != hard.Term && verifiedTerm == hard.Term)
@@ -163,7 +172,7 @@ internal sealed partial class DotNextCore
     {
         if (Log.TermAt(index) != term || index <= durable)
         {
-            return; // those entries were replaced meanwhile
+            return; // The flushed entries have since been replaced.
         }
 
         Volatile.Write(ref durable, index);
@@ -184,7 +193,7 @@ internal sealed partial class DotNextCore
         }
     }
 
-    /// <summary>No room: the entries are forgotten. Nobody was sent any of them.</summary>
+    /// <summary>Drops entries that could not be written because the disk is full. They were not sent to any member.</summary>
     private void OnAppendFailed(long from)
     {
         if (from <= Log.LastIndex)
@@ -198,15 +207,15 @@ internal sealed partial class DotNextCore
         verified = Math.Min(verified, from - 1);
         if (leadingTerm == hard.Term && termStart >= from)
         {
-            leadingTerm = -1; // its first entry is owed, and tried again
+            leadingTerm = -1; // The term's first entry is still pending and will be retried.
         }
         else if (leadingTerm == hard.Term && !Active.IsSoleVoter(Self))
         {
-            StandAside(); // another voter may have room
+            StandAside(); // Another voter may have free disk space.
         }
     }
 
-    /// <summary>Tells the leader what is on the device here; with every sign of life from it, so that a lost message is made up for.</summary>
+    /// <summary>Reports the flushed match index to the leader. Repeated on every heartbeat, to recover from a lost message.</summary>
     private void Acknowledge()
     {
         if (verifiedTerm == hard.Term && Leader is { } leader && leader != Self)
@@ -216,15 +225,15 @@ internal sealed partial class DotNextCore
     }
 
     /// <summary>
-    /// Decided is what a majority of all voters has on the device, at an entry of the current term (paper section 5.4.2). While a change of members is open, a
-    /// majority of those before is needed too: they are the ones that DotNext lets elect.
+    /// Commits up to the highest current-term entry that a majority of voters has flushed (Raft paper, section 5.4.2). While a membership
+    /// change is uncommitted, a majority of the previous voters is also required, because DotNext still uses them for elections.
     /// </summary>
     private void AdvanceCommit()
     {
         long index = Math.Min(MajorityMatch(Configuration), MajorityMatch(Active));
         if (index > commit && Log.TermAt(index) == hard.Term)
         {
-            bool needsRound = reads.Count > 0 || configurations[^1].Index > commit; // DotNext takes new voters over with a request
+            bool needsRound = reads.Count > 0 || configurations[^1].Index > commit; // DotNext adopts new voters only during a request.
             RaiseCommit(index);
             if (needsRound)
             {
@@ -235,7 +244,10 @@ internal sealed partial class DotNextCore
         TellCommit();
     }
 
-    /// <summary>One message to each voter, where a round of DotNext would take five. When it is lost, the next round says the same.</summary>
+    /// <summary>
+    /// Sends the commit index with one message per voter; a DotNext round would take five. If the message is lost, the next round carries
+    /// the same information.
+    /// </summary>
     private void TellCommit()
     {
         foreach (QuorumMember voter in Active.Voters)

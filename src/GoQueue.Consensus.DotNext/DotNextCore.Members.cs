@@ -8,14 +8,15 @@ using GoQueue.Metadata.Quorum;
 namespace GoQueue.Consensus.DotNext;
 
 /// <content>
-/// Who belongs. The log holds the members, as with the other engine; DotNext hears of new voters when the change is decided. One change is made at a time, so the one
-/// before the newest in a log is decided: a member that holds a change never elects by members from before the last one.
+/// Quorum membership. The log stores the configuration, as with the built-in engine, and DotNext learns about new voters when the change
+/// commits. Only one change is in progress at a time, so the second-newest configuration in a log is always committed, and a member never
+/// holds an election with an older one.
 /// </content>
 internal sealed partial class DotNextCore
 {
     private readonly List<(long Index, RaftConfiguration Configuration)> configurations = [];
     private readonly SortedDictionary<MemberId, MemberProgress> peers = [];
-    private readonly HashSet<NodeId> strangers = []; // members with the other engine that the log has named already
+    private readonly HashSet<NodeId> strangers = []; // Members already logged as using the other engine.
     private IClusterConfigurationStorage<EndPoint>? storage;
     private RaftConfiguration? activated;
     private bool isCandidacyVoid;
@@ -26,7 +27,7 @@ internal sealed partial class DotNextCore
 
     public MemberId? TransferTarget => transfer?.Target;
 
-    /// <summary>The newest that is known to be decided.</summary>
+    /// <summary>The newest configuration that is known to be committed.</summary>
     private RaftConfiguration Active => configurations.Count > 1 && configurations[^1].Index > commit ? configurations[^2].Configuration : Configuration;
 
     public RaftConfiguration ConfigurationAt(long index) => configurations.FindLast(entry => entry.Index <= index).Configuration ?? configurations[0].Configuration;
@@ -137,7 +138,7 @@ internal sealed partial class DotNextCore
         ActivateMembers();
     }
 
-    /// <summary>DotNext takes new voters over when it is done with the request that it handles now.</summary>
+    /// <summary>Passes the committed voter set to DotNext, which adopts it after its current request.</summary>
     private void ActivateMembers()
     {
         if (storage is null || ReferenceEquals(activated, Active))
@@ -177,13 +178,15 @@ internal sealed partial class DotNextCore
         }
     }
 
-    /// <summary>Whether DotNext asks those for votes who may give them; else an election that it wins counts for nothing.</summary>
+    /// <summary>
+    /// Returns true if DotNext's member list equals the committed voter set. Otherwise any election that it wins is invalid.
+    /// </summary>
     private bool KnowsActiveMembers() => cluster is not null
         && cluster.Members.Select(member => member.EndPoint).ToHashSet().SetEquals(Active.Voters.Select(voter => MemberNames.EndPointOf(MemberId.Of(voter))));
 
     /// <summary>
-    /// DotNext cannot name a successor. So everybody else stands by for a while, in which they vote but do not ask for votes, and the target is the first to find
-    /// that nobody leads.
+    /// Transfers leadership. DotNext cannot choose a successor, so all other voters briefly enter standby, in which they vote but do not
+    /// campaign. The target is then the first to start an election.
     /// </summary>
     private void OnTransfer(MemberId target)
     {

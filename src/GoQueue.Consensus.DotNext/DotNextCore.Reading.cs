@@ -6,13 +6,14 @@ using Replicated = DotNext.Net.Cluster.Consensus.Raft.Result<DotNext.Net.Cluster
 
 namespace GoQueue.Consensus.DotNext;
 
-/// <content>The log read by DotNext, and snapshots for members that need entries which are gone.</content>
+/// <content>Log reads for DotNext, and snapshots for members that need compacted entries.</content>
 internal sealed partial class DotNextCore
 {
     private (RaftSnapshot Snapshot, TaskCompletionSource<long> Answer)? installing;
 
     /// <summary>
-    /// Called by DotNext's threads to send entries, and to learn a term. What is sent at once is bounded: DotNext sees how much it got, and goes on from there.
+    /// Called on DotNext's threads to read entries for replication or to look up a term. The read size is bounded; DotNext continues after
+    /// the last entry returned.
     /// </summary>
     public async ValueTask<TResult> ReadAsync<TResult>(ILogEntryConsumer<IRaftLogEntry, TResult> reader, long start, long end, CancellationToken token)
     {
@@ -40,7 +41,8 @@ internal sealed partial class DotNextCore
             {
                 snapshot = Snapshot;
                 Invariant.Check(snapshot is not null, "what the log let go of is in a snapshot");
-                items = [new LogItem(snapshot.Term, RaftEntryKind.NoOp, default, isSnapshot: true)]; // without its bytes: the member fetches them
+                // No payload: the member fetches the snapshot itself.
+                items = [new LogItem(snapshot.Term, RaftEntryKind.NoOp, default, isSnapshot: true)];
             }
         }
 
@@ -49,8 +51,9 @@ internal sealed partial class DotNextCore
     }
 
     /// <summary>
-    /// A member that was told of a snapshot begins to fetch it, and is told again until it refuses because it has decided as much. Only then DotNext may go on behind the
-    /// snapshot. Whatever it answers says nothing of the newest entries.
+    /// Adjusts a member's response to a snapshot notification. The member fetches the snapshot, and DotNext repeats the notification until
+    /// the member rejects it as already committed. Only then may DotNext continue after the snapshot. No such response acknowledges the
+    /// newest entries.
     /// </summary>
     private TResult Corrected<TResult>(TResult answer)
     {
@@ -59,7 +62,8 @@ internal sealed partial class DotNextCore
             return answer;
         }
 
-        HeartbeatResult meant = result.Value.Result == HeartbeatResult.Rejected ? HeartbeatResult.Replicated : HeartbeatResult.UnsupportedVersion; // the same once more
+        // Makes DotNext repeat the notification.
+        HeartbeatResult meant = result.Value.Result == HeartbeatResult.Rejected ? HeartbeatResult.Replicated : HeartbeatResult.UnsupportedVersion;
         return (TResult)(object)(result with { Value = result.Value with { Result = meant } });
     }
 
@@ -100,7 +104,7 @@ internal sealed partial class DotNextCore
         Acknowledge();
     }
 
-    /// <summary>There was no room for it: the leader sends it again.</summary>
+    /// <summary>Fails the snapshot installation because the disk is full. The leader will resend the snapshot.</summary>
     private void OnSnapshotFailed()
     {
         installing?.Answer.TrySetException(new IOException("not enough disk space for a metadata snapshot"));
@@ -111,7 +115,7 @@ internal sealed partial class DotNextCore
     {
         if (Snapshot is not null && taken.Index <= Snapshot.Index)
         {
-            return; // one from the leader overtook it
+            return; // Superseded by a snapshot from the leader.
         }
 
         Snapshot = taken;

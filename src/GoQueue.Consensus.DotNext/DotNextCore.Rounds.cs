@@ -6,7 +6,8 @@ using GoQueue.Consensus.Core;
 
 namespace GoQueue.Consensus.DotNext;
 
-/// <content>DotNext's own life, and its rounds: each carries the log to the others and proves that a majority still follows.</content>
+/// <content>The DotNext lifecycle and its replication rounds. Each round replicates the log and confirms leadership with a
+/// majority.</content>
 internal sealed partial class DotNextCore
 {
     private readonly PeerStreams streams;
@@ -16,7 +17,9 @@ internal sealed partial class DotNextCore
     private Task running = Task.CompletedTask;
     private long startedRound;
 
-    /// <summary>A majority followed within a time in which it elects nobody else; for a sole voter it never ends.</summary>
+    /// <summary>
+    /// The end of the leader lease, before which a majority will not elect another leader. A sole voter's lease never expires.
+    /// </summary>
     public TimeSpan LeaseUntil
     {
         get => Role != RaftRole.Leader ? TimeSpan.MinValue : Active.IsSoleVoter(Self) ? TimeSpan.MaxValue : field;
@@ -25,13 +28,13 @@ internal sealed partial class DotNextCore
 
     public void Begin()
     {
-        // DotNext gives up the lead after a single round without a majority, so a request has more time than a busy machine takes for it; and a paused or silent peer holds
-        // up an election for as long. A member refuses its vote until its own time-out is over, so the last of them counts, not the first: they are drawn from the upper
-        // half of the usual range.
+        // DotNext steps down after a single round without a majority, so the request timeout must be long enough for a busy machine. A
+        // paused or unresponsive peer delays an election by that same timeout. A member withholds its vote until its own election timeout
+        // expires, so the latest timeout matters, not the earliest. The timeouts are drawn from the upper half of the usual range.
         TimeSpan lower = (options.ElectionTimeoutMin + options.ElectionTimeoutMax) / 2;
         RaftCluster.CustomTransportConfiguration configuration = new(MemberNames.EndPointOf(Self), streams, streams)
         {
-            ConfigurationStorage = null!, // in memory: the log holds the members
+            ConfigurationStorage = null!, // In memory only: the log stores the membership.
             LowerElectionTimeout = (int)lower.TotalMilliseconds,
             UpperElectionTimeout = (int)options.ElectionTimeoutMax.TotalMilliseconds,
             RequestTimeout = lower * 0.9,
@@ -83,7 +86,7 @@ internal sealed partial class DotNextCore
             while (!ended.IsCancellationRequested)
             {
                 await roundAsked.WaitAsync(options.HeartbeatInterval * 2, ended.Token);
-                _ = raft.ConsensusToken; // throws once DotNext gave up on this member
+                _ = raft.ConsensusToken; // Throws once DotNext has failed permanently on this member.
                 await RoundAsync(raft);
             }
         }
@@ -93,14 +96,14 @@ internal sealed partial class DotNextCore
         }
         catch (Exception failure)
         {
-            // The loop fails as it does with its disk: the node says so, and others take over.
+            // Fail the loop as on a disk error: the node reports the failure and other members take over.
             Ask(() => throw new IOException("the DotNext Raft engine stopped on this node", failure));
         }
 
         await raft.StopAsync(CancellationToken.None);
     }
 
-    /// <summary>One round from now on: what is in the log goes to the others, and a majority answers or this member stops leading.</summary>
+    /// <summary>Runs a new replication round. Either a majority responds or this member steps down.</summary>
     private async Task RoundAsync(RaftCluster raft)
     {
         long round;
@@ -125,14 +128,17 @@ internal sealed partial class DotNextCore
         }
         catch (Exception) when (!ended.IsCancellationRequested)
         {
-            wake(); // it may not lead any more
+            wake(); // This member may have lost leadership.
             return;
         }
 
         Ask(() => Confirm(term, round, at));
     }
 
-    /// <summary>Every member of that majority refuses its vote for the shortest election time-out after it heard the leader, which was after the round began.</summary>
+    /// <summary>
+    /// Extends the lease and completes pending reads after a successful round. Each member of the majority withholds its vote for the
+    /// minimum election timeout after its last contact with the leader, which was after the round began.
+    /// </summary>
     private void Confirm(long term, long round, long began)
     {
         if (leadingTerm != term || hard.Term != term)

@@ -4,15 +4,15 @@ using GoQueue.Core;
 
 namespace GoQueue.Consensus.DotNext;
 
-/// <content>Terms, votes, and who leads.</content>
+/// <content>Terms, votes and leadership.</content>
 internal sealed partial class DotNextCore
 {
-    /// <summary>The term whose first entry this member made: nobody else makes entries of it.</summary>
+    /// <summary>The term whose first entry this member appended. No other member creates entries in that term.</summary>
     private long leadingTerm = -1;
     private long termStart = long.MaxValue;
     private bool isCandidate;
 
-    /// <summary>A won election whose first entry is not on the device yet.</summary>
+    /// <summary>Set after a won election until the first entry of the term is flushed.</summary>
     private TaskCompletionSource<long>? owedStart;
     private long owedTerm;
 
@@ -23,7 +23,7 @@ internal sealed partial class DotNextCore
         : transfer is not null ? new Error(ErrorCode.MetadataUnavailable,
             "a leadership transfer of the metadata quorum is in progress; retry") : null;
 
-    /// <summary>A new term with this member's vote for itself.</summary>
+    /// <summary>Starts a new term and votes for this member.</summary>
     public Task<long> BeginCandidacyAsync() => AskAsync<long>(answer =>
     {
         long next = hard.Term + 1;
@@ -33,7 +33,7 @@ internal sealed partial class DotNextCore
         Save(new HardState(next, Self), () => answer.TrySetResult(next));
     });
 
-    /// <summary>A vote is given once in a term: it goes only with the term.</summary>
+    /// <summary>Advances to the given term. A member votes once per term, so the vote is cleared only if the term increases.</summary>
     public Task RaiseTermAsync(long term) => AskAsync<long>(answer =>
     {
         if (term < hard.Term)
@@ -47,7 +47,7 @@ internal sealed partial class DotNextCore
         Save(new HardState(term, term > hard.Term ? null : hard.Vote), () => answer.TrySetResult(term));
     });
 
-    /// <summary>A vote for a member that nobody here knows, or of a member that lost what it promised before, is not given.</summary>
+    /// <summary>Persists a vote. Fails if the candidate is unknown or if this member has lost its earlier hard state.</summary>
     public Task VoteForAsync(ClusterMemberId id) => AskAsync<long>(answer =>
     {
         MemberId? member = configurations.SelectMany(entry => entry.Configuration.Members).Select(MemberId.Of).Cast<MemberId?>()
@@ -61,13 +61,16 @@ internal sealed partial class DotNextCore
         Save(hard with { Vote = member }, () => answer.TrySetResult(hard.Term));
     });
 
-    /// <summary>This member won the election of <paramref name="term"/>: the empty entry that makes everything before it countable.</summary>
+    /// <summary>
+    /// Called when this member wins the election for <paramref name="term"/>. Appends the no-op entry that allows entries of earlier terms
+    /// to commit.
+    /// </summary>
     public Task<long> BeginTermAsync(long term, CancellationToken token) => AskAsync<long>(
         answer =>
         {
             if (term != hard.Term || isCandidacyVoid)
             {
-                StandAside(); // a later term overtook it, or the votes were those of former members
+                StandAside(); // A later term has begun, or the votes came from an outdated voter set.
                 return;
             }
 
@@ -86,7 +89,7 @@ internal sealed partial class DotNextCore
 
         if (hard.Vote != Self || hard.Term != owedTerm)
         {
-            owedStart = null; // a later term overtook it
+            owedStart = null; // A later term has begun.
             return;
         }
 
@@ -97,7 +100,7 @@ internal sealed partial class DotNextCore
         Append([new RaftEntry(termStart, hard.Term, RaftEntryKind.NoOp, default)]);
     }
 
-    /// <summary>A sole voter needs nobody: it leads from its first step on, in a term of its own.</summary>
+    /// <summary>Makes a sole voter the leader of a new term on its first step, without an election.</summary>
     private void BeginAlone()
     {
         if (!Active.IsSoleVoter(Self))

@@ -5,15 +5,17 @@ using GoQueue.Core;
 namespace GoQueue.Consensus.DotNext;
 
 /// <summary>
-/// DotNext's Raft in the place of <see cref="RaftCore"/>: DotNext elects and replicates on threads of its own, and asks for the log; the log, its flushes, what is
-/// decided, and everything above stay with the loop.
+/// Replaces <see cref="RaftCore"/> with DotNext's Raft. DotNext runs elections and replication on its own threads and calls this class for
+/// log access. The Raft loop still owns the log, flushing, the commit index and all higher layers.
 /// </summary>
 /// <remarks>
-/// What DotNext asks for becomes work of the loop's next step, and is answered when it is durable. Only reading the log goes past the loop, under the gate.
+/// Each call from DotNext is queued for the loop's next step and completes when its result is durable. Only log reads bypass the loop; they
+/// hold <c>gate</c>.
 /// <code>
-/// DotNext --asks--> work --Step--> effects --written and flushed--> answer
+/// DotNext --calls--> work --Step--> effects --written and flushed--> response
 /// </code>
-/// What is decided is counted here, by one match index per voter that each voter reports itself: DotNext takes the middle of the answers that came first.
+/// This class computes the commit index from the match index that each voter reports, because DotNext uses the median of only the earliest
+/// responses.
 /// </remarks>
 internal sealed partial class DotNextCore : IRaftEngine
 {
@@ -80,7 +82,7 @@ internal sealed partial class DotNextCore : IRaftEngine
 
     public RaftSnapshot? Snapshot { get; private set; }
 
-    /// <summary>The term that a crash does not take back; what others hear of.</summary>
+    /// <summary>The last term that was flushed to disk. This is the term reported to other members.</summary>
     public long DurableTerm => Volatile.Read(ref durableTerm);
 
     public void Step(RaftInput input, TimeSpan at, List<RaftEffect> into)
@@ -100,7 +102,8 @@ internal sealed partial class DotNextCore : IRaftEngine
                 BeginAlone();
             }
 
-            // What the loop has just been told of the lead has to hold until it acts on it, whatever DotNext does meanwhile. It is safe: entries of this term are made here only.
+            // The loop has just checked leadership for a proposal or change, so keep the role stable regardless of what DotNext did since.
+            // This is safe because only this member creates entries in this term.
             if (input is not (RaftInput.Propose or RaftInput.Change))
             {
                 LookAtLeadership();
@@ -118,7 +121,7 @@ internal sealed partial class DotNextCore : IRaftEngine
         }
     }
 
-    /// <summary>Has work done in the loop's next step and waits for its answer. Fails once the log is closed or broken.</summary>
+    /// <summary>Runs work in the loop's next step and waits for the result. Fails if the log is closed or has failed.</summary>
     private async Task<T> AskAsync<T>(Action<TaskCompletionSource<T>> work, CancellationToken token = default)
     {
         TaskCompletionSource<T> answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -182,13 +185,13 @@ internal sealed partial class DotNextCore : IRaftEngine
                 OnSnapshotFailed();
                 break;
             case RaftInput.LinkLost:
-                break; // DotNext waits for silence
+                break; // DotNext relies on timeouts alone.
             default:
                 throw new InvariantViolationException($"input {input.GetType().Name} has no rule");
         }
     }
 
-    /// <summary>Saved before anything that follows is told to anybody.</summary>
+    /// <summary>Persists the hard state before any later effect becomes visible to other members.</summary>
     private void Save(HardState next, Action whenDurable)
     {
         hard = next;

@@ -9,9 +9,9 @@ using GoQueue.Consensus.Core;
 namespace GoQueue.Consensus.DotNext;
 
 /// <summary>
-/// The log as DotNext sees it: every call goes to <see cref="DotNextCore"/>, which says what is durable, and what is only written. The base class is there because
-/// <see cref="IPersistentState"/> has a setter that only DotNext can implement; its constructor, which makes folders and tasks of a log that nobody uses, never
-/// runs, and a test sees to it that no other member of the interface leads there.
+/// Adapts the log for DotNext. Every call goes to <see cref="DotNextCore"/>, which tracks what is written and what is durable. The base
+/// class is needed only because <see cref="IPersistentState"/> has a setter that only DotNext can implement. Its constructor would create
+/// directories and tasks for an unused log, so it never runs. A test verifies that no other interface member reaches the base class.
 /// </summary>
 internal sealed class DotNextTrail : WriteAheadLog, IPersistentState
 {
@@ -66,23 +66,23 @@ internal sealed class DotNextTrail : WriteAheadLog, IPersistentState
     ValueTask<TResult> IAuditTrail.ReadAsync<TResult>(ILogEntryConsumer<ILogEntry, TResult> reader, long startIndex, long endIndex, CancellationToken token) =>
         core.ReadAsync(reader, startIndex, endIndex, token);
 
-    /// <summary>Of this node itself: the empty entry that begins its term as the leader.</summary>
+    /// <summary>Appends the no-op entry that starts this node's term as leader.</summary>
     ValueTask<long> IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(TEntry entry, CancellationToken token) => new(core.BeginTermAsync(entry.Term, token));
 
-    /// <summary>From the leader. DotNext answers it when this completes.</summary>
+    /// <summary>Appends entries from the leader. DotNext responds to the leader when this completes.</summary>
     async ValueTask IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(ILogEntryProducer<TEntry> entries, long startIndex, bool skipCommitted, CancellationToken token)
     {
         List<LogItem> batch = [];
         while (await entries.MoveNextAsync())
         {
-            TEntry entry = entries.Current; // every one is looked at: DotNext watches for the leader's term there
+            TEntry entry = entries.Current; // Read every entry: DotNext checks for the leader's term in this getter.
             batch.Add(new LogItem(entry.Term, (RaftEntryKind)(entry.CommandId ?? (int)RaftEntryKind.NoOp), await BytesOfAsync(entry, token)));
         }
 
         await core.StoreAsync(batch, startIndex);
     }
 
-    /// <summary>The leader has a snapshot for this member, without its bytes.</summary>
+    /// <summary>Handles the leader's snapshot notification, which carries no snapshot data.</summary>
     ValueTask IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(TEntry entry, long startIndex, CancellationToken token)
     {
         if (!entry.IsSnapshot)

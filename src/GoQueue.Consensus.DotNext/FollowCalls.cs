@@ -5,12 +5,15 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Consensus.DotNext;
 
-/// <summary>What a member that DotNext does not serve asks for: the log behind what it knows to be decided (docs/internals/raft-messages.md).</summary>
-/// <param name="Commit">Decided and on its device.</param>
-/// <param name="Verified">On its device and equal to the log of the leader of <paramref name="Term"/>.</param>
-/// <param name="IsCounted">False from a member that lost its vote.</param>
-/// <param name="SnapshotIndex">Of the snapshot that is on its way here; 0 for none.</param>
-/// <param name="SnapshotHeld">So many bytes of it have come.</param>
+/// <summary>
+/// A request for the entries after the sender's commit index, from a member that DotNext does not replicate to
+/// (docs/internals/raft-messages.md).
+/// </summary>
+/// <param name="Commit">The highest index that is committed and flushed on the sender.</param>
+/// <param name="Verified">The highest flushed index known to match the log of the leader of <paramref name="Term"/>.</param>
+/// <param name="IsCounted">False if the sender has lost its right to vote.</param>
+/// <param name="SnapshotIndex">The index of the snapshot that the sender is downloading; 0 if none.</param>
+/// <param name="SnapshotHeld">The number of snapshot bytes received so far.</param>
 internal readonly record struct FollowQuestion(long Commit, long Verified, long Term, bool IsCounted, long SnapshotIndex = 0, long SnapshotHeld = 0)
 {
     private const byte Version = 1;
@@ -28,7 +31,7 @@ internal readonly record struct FollowQuestion(long Commit, long Verified, long 
         return SharedBuffer.CopyOf(to.WrittenSpan);
     }
 
-    /// <summary>Null when the bytes are none.</summary>
+    /// <summary>Parses a request. Returns null if it is malformed.</summary>
     public static FollowQuestion? Read(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);
@@ -38,8 +41,10 @@ internal readonly record struct FollowQuestion(long Commit, long Verified, long 
     }
 }
 
-/// <summary>Entries behind the asked position, or a piece of a snapshot when they are gone.</summary>
-/// <param name="Leader">Whom the answering member follows; null while it knows none.</param>
+/// <summary>
+/// The response to a follow request: the entries after the requested index, or a snapshot chunk if they have been compacted.
+/// </summary>
+/// <param name="Leader">The leader known to the responder; null if unknown.</param>
 internal sealed record FollowAnswer(long Term, MemberId? Leader, long Commit, long Start, IReadOnlyList<LogItem> Entries, SnapshotPiece Snapshot)
 {
     private const byte Version = 1;
@@ -76,7 +81,7 @@ internal sealed record FollowAnswer(long Term, MemberId? Leader, long Commit, lo
         return SharedBuffer.CopyOf(to.WrittenSpan);
     }
 
-    /// <summary>Null when the bytes are none.</summary>
+    /// <summary>Parses a response. Returns null if it is malformed.</summary>
     public static FollowAnswer? Read(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);

@@ -4,7 +4,7 @@ using GoQueue.Consensus.Core;
 
 namespace GoQueue.Consensus.DotNext;
 
-/// <summary>An entry of the log, or a snapshot, on its way through DotNext. The kind of an entry travels as its command id.</summary>
+/// <summary>A log entry or snapshot in DotNext's representation. The command id carries the entry kind.</summary>
 internal readonly struct LogItem(long term, RaftEntryKind kind, ReadOnlyMemory<byte> payload, bool isSnapshot = false) : IRaftLogEntry
 {
     public static LogItem Of(in RaftEntry entry) => new(entry.Term, entry.Kind, entry.Payload);

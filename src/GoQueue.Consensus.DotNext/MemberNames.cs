@@ -7,8 +7,8 @@ using GoQueue.Core;
 namespace GoQueue.Consensus.DotNext;
 
 /// <summary>
-/// What members are called towards DotNext, which knows them by address only. The name holds the incarnation of the disk, so that a wiped disk is another member
-/// here too; where a member is reached is the business of the peer port.
+/// Maps member ids to the endpoints by which DotNext identifies members. The name includes the incarnation, so a node with a wiped disk is
+/// a different member. The peer transport resolves the real address.
 /// </summary>
 internal static class MemberNames
 {
@@ -19,7 +19,7 @@ internal static class MemberNames
 
     public static ClusterMemberId IdOf(MemberId member) => ClusterMemberId.FromEndPoint(EndPointOf(member));
 
-    /// <summary>Null when it is no name made here.</summary>
+    /// <summary>Returns the member for an endpoint, or null if this class did not create the endpoint.</summary>
     public static MemberId? MemberOf(EndPoint? endPoint)
     {
         if (endPoint is not DnsEndPoint { Host: { Length: > IncarnationLength + 1 } name })

@@ -8,7 +8,9 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace GoQueue.Consensus.DotNext;
 
-/// <summary>One connection between two members, as pieces in order: the next one is sent when the last was taken.</summary>
+/// <summary>
+/// A connection between two members, carried as ordered chunks. Each chunk is sent after the previous one is acknowledged.
+/// </summary>
 internal sealed class PeerStream : ConnectionContext, IDuplexPipe
 {
     public const int SmallPiece = 64 << 10;
@@ -35,14 +37,14 @@ internal sealed class PeerStream : ConnectionContext, IDuplexPipe
         Transport = this;
     }
 
-    /// <summary>Longer than any request of DotNext: those have a time-out of their own, which closes the stream.</summary>
+    /// <summary>The timeout for one chunk. It exceeds DotNext's own request timeout, which closes the stream.</summary>
     public static TimeSpan PieceTimeout { get; } = TimeSpan.FromSeconds(10);
 
     public MemberId Peer { get; }
 
     public long Number { get; }
 
-    /// <summary>This side opened it.</summary>
+    /// <summary>True if this node opened the stream.</summary>
     public bool IsOurs { get; }
 
     public override string ConnectionId { get; set; }
@@ -65,7 +67,7 @@ internal sealed class PeerStream : ConnectionContext, IDuplexPipe
 
     public void Begin() => _ = SendAllAsync();
 
-    /// <summary>False when nobody reads any more.</summary>
+    /// <summary>Passes a received chunk to the reader. Returns false if the reader has closed.</summary>
     public async ValueTask<bool> ReceiveAsync(ReadOnlyMemory<byte> piece, bool isLast, CancellationToken cancellationToken)
     {
         if (closed.IsCancellationRequested)
@@ -85,7 +87,7 @@ internal sealed class PeerStream : ConnectionContext, IDuplexPipe
         }
         catch (InvalidOperationException)
         {
-            return false; // closed meanwhile
+            return false; // Closed concurrently.
         }
     }
 
@@ -127,7 +129,7 @@ internal sealed class PeerStream : ConnectionContext, IDuplexPipe
                 outgoing.Reader.AdvanceTo(piece.End);
                 if (await owner.SendAsync(this, flags, bytes, closed.Token) is not null)
                 {
-                    break; // DotNext connects anew
+                    break; // DotNext will reconnect.
                 }
 
                 flags = PieceFlags.None;
@@ -149,7 +151,7 @@ internal sealed class PeerStream : ConnectionContext, IDuplexPipe
             }
             catch (Exception)
             {
-                // The other side finds out by the next piece that it sends.
+                // The peer detects the closed stream when it sends its next chunk.
             }
         }
     }

@@ -11,23 +11,27 @@ using Microsoft.Extensions.Logging;
 namespace GoQueue.Consensus.DotNext;
 
 /// <summary>
-/// Connections for DotNext through the peer port: pieces of a stream are calls between nodes that the port has authenticated, so that its TLS, cluster id and
-/// incarnations hold here too. A piece is answered when the reader took it, which bounds what is on its way.
+/// Tunnels DotNext's connections through the peer port. Each chunk of a stream is an authenticated peer call, so the port's TLS, cluster id
+/// and incarnation checks apply. A chunk is acknowledged when the reader accepts it, which bounds the data in flight.
 /// </summary>
 internal sealed class PeerStreams(IPeerTransport? peers, MemberId self, ILogger logger) : IConnectionListenerFactory, IConnectionFactory, IConnectionListener
 {
-    /// <summary>Version, flags, incarnation that is meant, number of the stream (docs/internals/raft-messages.md).</summary>
+    /// <summary>
+    /// The size of a chunk header: version, flags, target incarnation and stream number (docs/internals/raft-messages.md).
+    /// </summary>
     public const int HeaderSize = 1 + 1 + 16 + 8;
 
-    /// <summary>Of the pieces and of what DotNext says in them: raised when another version of DotNext says it differently.</summary>
+    /// <summary>
+    /// The version of the chunk format and of the DotNext protocol inside it. Increment it when a DotNext upgrade changes that protocol.
+    /// </summary>
     public const byte Version = 1;
 
     private const int MaxAccepted = 256;
 
     private readonly ConcurrentDictionary<(MemberId Peer, long Number, bool IsOurs), PeerStream> open = new();
     private readonly Channel<ConnectionContext> accepted = Channel.CreateBounded<ConnectionContext>(MaxAccepted);
-    private readonly ConcurrentDictionary<(NodeId Node, byte Version), bool> strangers = new(); // that the log has named already
-    private long lastNumber = Environment.TickCount64 << 16; // another one than before a restart: late pieces meet nobody
+    private readonly ConcurrentDictionary<(NodeId Node, byte Version), bool> strangers = new(); // Version mismatches already logged.
+    private long lastNumber = Environment.TickCount64 << 16; // Differs after a restart, so late chunks match no stream.
 
     public EndPoint EndPoint => MemberNames.EndPointOf(self);
 
@@ -67,7 +71,7 @@ internal sealed class PeerStreams(IPeerTransport? peers, MemberId self, ILogger 
         }
     }
 
-    /// <summary>Null when the piece arrived; else why it cannot.</summary>
+    /// <summary>Sends a chunk. Returns null if it was delivered, or else the error.</summary>
     public async ValueTask<Error?> SendAsync(PeerStream stream, PieceFlags flags, SharedBuffer piece, CancellationToken cancellationToken)
     {
         Span<byte> header = piece.Span;

@@ -16,7 +16,7 @@ internal static partial class QuorumLog
     public static partial void OtherProtocol(ILogger logger, NodeId node, byte theirs, byte ours);
 }
 
-/// <summary>What DotNext logs is for developers: an unreachable member is a warning to it at every request.</summary>
+/// <summary>Lowers DotNext's log output to debug level. DotNext would log a warning for every request to an unreachable member.</summary>
 internal sealed class QuietLogging(ILogger to) : ILoggerFactory, ILogger
 {
     public ILogger CreateLogger(string categoryName) => this;

@@ -11,7 +11,7 @@ internal enum AdminState
     Ended,
 }
 
-/// <summary>A change of the quorum on its way to a decision.</summary>
+/// <summary>A pending request to change the quorum.</summary>
 internal sealed class AdminRequest(QuorumRequest what, TimeSpan deadline, bool isRemote = false)
 {
     public QuorumRequest What { get; } = what;
@@ -24,7 +24,7 @@ internal sealed class AdminRequest(QuorumRequest what, TimeSpan deadline, bool i
 
     public AdminState State { get; set; }
 
-    /// <summary>An earlier try may have been decided.</summary>
+    /// <summary>True if an earlier attempt may have been committed.</summary>
     public bool WasTried { get; set; }
 
     public long Index { get; set; }

@@ -3,10 +3,12 @@ using GoQueue.Core.Scheduling;
 
 namespace GoQueue.Consensus;
 
-/// <summary>Holds the newest of something that is published by one thread, for any reader, and wakes those who wait for a newer one.</summary>
-/// <param name="first">What there is to begin with.</param>
-/// <param name="versionOf">Never goes back from one published to the next; when it stays, nobody is woken.</param>
-/// <param name="owner">Named to whoever waits when it closes.</param>
+/// <summary>
+/// Holds the latest value from a single writer thread for any number of readers, and wakes readers that wait for a newer version.
+/// </summary>
+/// <param name="first">The initial value.</param>
+/// <param name="versionOf">Returns a value's version, which must never decrease. An unchanged version wakes no readers.</param>
+/// <param name="owner">The type named in the exception that waiters get when the feed closes.</param>
 internal sealed class Feed<T>(T first, Func<T, long> versionOf, Type owner)
     where T : class
 {
@@ -57,7 +59,7 @@ internal sealed class Feed<T>(T first, Func<T, long> versionOf, Type owner)
         }
     }
 
-    /// <summary>Wakes everybody who still waits; they throw.</summary>
+    /// <summary>Fails all pending waits with an exception.</summary>
     public void Close()
     {
         TaskCompletionSource signal;

@@ -8,12 +8,12 @@ using GoQueue.Metadata.Quorum;
 namespace GoQueue.Consensus;
 
 /// <summary>
-/// How a cluster began: its id and its first members. Agreed once by formation, kept by every member, and the initial configuration of the Raft
-/// log: a node with an empty log votes only under the genesis that it accepted.
+/// A cluster's id and initial members. Formation agrees on it once and every member stores it. It is the initial Raft configuration: a node
+/// with an empty log votes only under the genesis that it accepted.
 /// </summary>
 /// <param name="ClusterId">A <see cref="ClusterName"/>.</param>
-/// <param name="Voters">1 to <see cref="MaxVoters"/>, by node id, no id twice (the learners' included).</param>
-/// <param name="Learners">0 to <see cref="MaxMembers"/>, by node id.</param>
+/// <param name="Voters">1 to <see cref="MaxVoters"/> members, sorted by node id. Ids are unique across voters and learners.</param>
+/// <param name="Learners">0 to <see cref="MaxMembers"/> members, sorted by node id.</param>
 public sealed record Genesis(string ClusterId, IReadOnlyList<QuorumMember> Voters, IReadOnlyList<QuorumMember> Learners)
 {
     public const int MaxVoters = 5;
@@ -21,12 +21,12 @@ public sealed record Genesis(string ClusterId, IReadOnlyList<QuorumMember> Voter
     public const int MaxMembers = 100;
 
     private const byte Version = 1;
-    private const byte VersionWithEngine = 2; // written only where it says something, so that every program reads the others
+    private const byte VersionWithEngine = 2; // Not used for the built-in engine, so that older programs can still read such a genesis.
 
-    /// <summary>Which Raft carries the quorum of this cluster.</summary>
+    /// <summary>The Raft engine of this cluster's quorum.</summary>
     public MetadataEngine Engine { get; init; }
 
-    /// <summary>Null when it keeps the rules above; else what it breaks.</summary>
+    /// <summary>Returns null if the genesis is valid, or else the violated constraint.</summary>
     public Error? Validate()
     {
         if (ClusterName.Validate(ClusterId, "cluster id") is { } bad)
@@ -56,7 +56,7 @@ public sealed record Genesis(string ClusterId, IReadOnlyList<QuorumMember> Voter
         return IsOrdered(Voters) && IsOrdered(Learners) ? null : Invalid("the members of a genesis are ordered by node id");
     }
 
-    /// <summary>Writes it as the members exchange and keep it (docs/internals/raft-log.md). It must be valid.</summary>
+    /// <summary>Writes the genesis in its wire and storage format (docs/internals/raft-log.md). It must be valid.</summary>
     public void Write(IBufferWriter<byte> destination)
     {
         Invariant.Check(Validate() is null, "a genesis is validated before it is written");
@@ -71,7 +71,10 @@ public sealed record Genesis(string ClusterId, IReadOnlyList<QuorumMember> Voter
         }
     }
 
-    /// <summary>Reads one genesis and nothing behind it. Codes: CorruptLog for damage, UnsupportedBatchVersion for one of a newer program.</summary>
+    /// <summary>
+    /// Parses one genesis, allowing no trailing bytes. Errors: <c>CorruptLog</c> for corruption, <c>UnsupportedBatchVersion</c> for a newer
+    /// format.
+    /// </summary>
     public static Result<Genesis> Read(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);

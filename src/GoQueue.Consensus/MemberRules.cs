@@ -4,7 +4,7 @@ using GoQueue.Metadata.Quorum;
 
 namespace GoQueue.Consensus;
 
-/// <summary>What a member must look like, wherever it comes from.</summary>
+/// <summary>Validates quorum members from any source.</summary>
 internal static class MemberRules
 {
     public const int MaxNodeIdLength = 64;

@@ -1,4 +1,4 @@
 namespace GoQueue.Consensus;
 
-/// <summary>The stored metadata cannot be used as it is: damaged, of a newer program, or with a part missing. The message says what to do.</summary>
+/// <summary>The stored metadata is corrupt, incomplete or from a newer version. The message states the recommended action.</summary>
 public sealed class MetadataLogUnusableException(string message) : Exception(message);

@@ -5,42 +5,42 @@ using GoQueue.Metadata.Commands;
 namespace GoQueue.Consensus;
 
 /// <summary>
-/// A command of this node on its way to a decision. It may be handed to several leaders one after the other under its one number; it is
+/// A command from this node that is waiting to commit. It may be sent to several successive leaders with the same sequence number, and is
 /// applied once.
 /// </summary>
 internal sealed class Proposal(MetadataCommand command, ReadOnlyMemory<byte> encoded, TimeSpan deadline)
 {
-    // Continuations run elsewhere: an answer never runs its receiver on the thread that commits.
+    // Continuations are asynchronous so that callers never run on the committing thread.
     private readonly TaskCompletionSource<Result<MetadataOutcome>> answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public MetadataCommand Command { get; } = command;
 
     public ReadOnlyMemory<byte> Encoded { get; } = encoded;
 
-    /// <summary>On the loop's clock: then the caller is told that nobody knows.</summary>
+    /// <summary>The time, on the loop's clock, at which the proposal times out. Its outcome may then be unknown.</summary>
     public TimeSpan Deadline { get; } = deadline;
 
-    /// <summary>Given when it is queued; 1 or more.</summary>
+    /// <summary>The sequence number, assigned on enqueue; at least 1.</summary>
     public long Sequence { get; set; }
 
-    /// <summary>How often it was handed to a leader; tells a late answer from the newest.</summary>
+    /// <summary>The number of times that the proposal was sent to a leader. Distinguishes stale responses from the latest one.</summary>
     public int Attempts { get; set; }
 
-    /// <summary>How many of those leaders may have put it into the log; above 0 nobody can say that it never takes effect.</summary>
+    /// <summary>The number of attempts that may have reached a leader's log. If above 0, the proposal may still take effect.</summary>
     public int Handed { get; set; }
 
-    /// <summary>It is in a leader's hands, or on the way there; else it waits.</summary>
+    /// <summary>True if a leader has the proposal or it is in flight; false while it is queued.</summary>
     public bool IsTaken { get; set; }
 
-    /// <summary>Index in this node's log, when it is the leader that took it; else 0.</summary>
+    /// <summary>The log index if this node appended the proposal as leader; otherwise 0.</summary>
     public long Index { get; set; }
 
-    /// <summary>What applying did; answered only when the image that shows it is out.</summary>
+    /// <summary>The result of applying the command. It is returned only after the image that reflects it is published.</summary>
     public MetadataOutcome? Outcome { get; set; }
 
     public Task<Result<MetadataOutcome>> Answer => answer.Task;
 
-    /// <summary>Room it takes in a group.</summary>
+    /// <summary>The size that counts towards the group commit limit.</summary>
     public int Size => Encoded.Length + 128;
 
     public void Complete(Result<MetadataOutcome> result) => answer.TrySetResult(result);

@@ -3,7 +3,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Consensus;
 
-/// <summary>What a member asks the leader of the quorum to do. A closed set.</summary>
+/// <summary>An admin request to the quorum leader; a closed hierarchy.</summary>
 internal abstract record QuorumRequest
 {
     private QuorumRequest()

@@ -6,29 +6,29 @@ using Microsoft.Extensions.Logging;
 
 namespace GoQueue.Consensus;
 
-/// <summary>What the Raft metadata log takes from its host. All of it belongs to the host and outlives the log.</summary>
+/// <summary>The dependencies of the Raft metadata log. The host owns them, and they outlive the log.</summary>
 public sealed record RaftEnvironment
 {
     public required NodeId Node { get; init; }
 
-    /// <summary>Of the node's data directory.</summary>
+    /// <summary>The incarnation of the node's data directory.</summary>
     public required Guid Incarnation { get; init; }
 
-    /// <summary>Where its turns run: they block in flushes, so a thread of its own in a server.</summary>
+    /// <summary>Runs the Raft loop. Turns block on fsync, so a server uses a dedicated thread.</summary>
     public required ITurnScheduler Loop { get; init; }
 
-    /// <summary>Where snapshots are encoded and written, beside the loop. May be the same in tests.</summary>
+    /// <summary>Encodes and writes snapshots concurrently with the loop. Tests may use the loop's scheduler.</summary>
     public required ITurnScheduler Background { get; init; }
 
     public required TimeProvider Time { get; init; }
 
     /// <summary>
-    /// Null for a cluster that will never have another node. The log names itself the receiver of the kinds 1 to 99 and watches the links; whom to link to
-    /// is the host's part (<see cref="IPeerTransport.SetPeers"/>), by the members in the quorum's status among others.
+    /// The peer transport; null for a cluster that will always have one node. The log handles message kinds 1 to 99 and watches connection
+    /// changes. The host chooses the peers (<see cref="IPeerTransport.SetPeers"/>), including the members in the quorum status.
     /// </summary>
     public required IPeerTransport? Peers { get; init; }
 
-    /// <summary>Draws election timeouts. Different on every node.</summary>
+    /// <summary>The seed for election timeouts. Must differ on every node.</summary>
     public required int Seed { get; init; }
 
     public required ILogger Logger { get; init; }

@@ -1,29 +1,32 @@
 namespace GoQueue.Consensus;
 
-/// <summary>Deliberate bugs, so that the simulator can show that it finds them. Only the processes of tests can set them (ADR 0015).</summary>
+/// <summary>Deliberate bugs that prove that the simulator detects them. Only test processes can enable them (ADR 0015).</summary>
 [Flags]
 internal enum RaftFaults
 {
     None = 0,
 
-    /// <summary>Answers a vote before it is durable: after a crash the member may vote twice in one term.</summary>
+    /// <summary>Grants a vote before it is durable, so after a crash the member may vote twice in one term.</summary>
     VoteWithoutFlushing = 1,
 
-    /// <summary>Counts replicas of entries of older terms (figure 8 of the paper).</summary>
+    /// <summary>Commits entries of older terms by counting their replicas (Raft paper, figure 8).</summary>
     CommitOlderTermByCounting = 2,
 
-    /// <summary>A leader that was confirmed once serves reads without asking again, whatever time has passed.</summary>
+    /// <summary>A leader that was confirmed once serves reads indefinitely without reconfirming its leadership.</summary>
     SkipReadIndexCheckAfterPause = 4,
 
     /// <summary>Acknowledges and counts entries before they are flushed.</summary>
     CountBeforeFlush = 8,
 
-    /// <summary>Elections, and the votes before them, are won with one vote fewer than a majority (M1).</summary>
+    /// <summary>Elections and pre-votes are won with one vote fewer than a majority (M1).</summary>
     LeadWithoutMajority = 16,
 
-    /// <summary>A leader changes the members again before the last change is decided: two changes together may leave two majorities that do not meet (M7).</summary>
+    /// <summary>A leader starts a membership change before the previous one commits, which can produce disjoint majorities (M7).</summary>
     ChangeBeforeDecided = 32,
 
-    /// <summary>A leader counts by the newest membership that is decided, not by the newest: a voter that it removes counts on, one that it takes in does not (M7).</summary>
+    /// <summary>
+    /// A leader counts by the last committed configuration instead of the latest one, so a removed voter still counts and an added voter
+    /// does not (M7).
+    /// </summary>
     CountByDecidedMembers = 64,
 }

@@ -6,7 +6,7 @@ using GoQueue.Metadata.Commands;
 
 namespace GoQueue.Consensus;
 
-/// <content>Applying what is decided, and answering whoever proposed it.</content>
+/// <content>Applying committed entries and completing their proposals.</content>
 public sealed partial class RaftMetadataLog
 {
     private readonly List<Proposal> decided = [];
@@ -62,7 +62,7 @@ public sealed partial class RaftMetadataLog
             ? state.Apply(read.Envelope, read.Command, entry.Index)
             : throw new MetadataLogUnusableException($"entry {entry.Index} of the metadata log cannot be applied: {error.Detail}");
 
-    /// <summary>The image first, so that whoever has an answer sees its effect.</summary>
+    /// <summary>Publishes the image. Runs before proposals complete, so that callers can read their own writes.</summary>
     private void PublishImage()
     {
         if (!ReferenceEquals(state.Image, feed.Newest))

@@ -3,16 +3,17 @@ using GoQueue.Core;
 
 namespace GoQueue.Consensus;
 
-/// <content>The end of the log: by a failure, or closed.</content>
+/// <content>Failure and shutdown.</content>
 public sealed partial class RaftMetadataLog
 {
-    /// <summary>A closing node gives up on open proposals after this time.</summary>
+    /// <summary>How long a closing node waits for pending proposals.</summary>
     private static readonly TimeSpan ClosePatience = TimeSpan.FromSeconds(3);
 
     private TimeSpan? closeBy;
 
     /// <summary>
-    /// What was in a leader's hands may or may not survive; what still waited was never written. What comes later is refused when it comes.
+    /// Marks the log as failed. Proposals sent to a leader have an unknown outcome; queued proposals were never written. Later requests are
+    /// rejected on arrival.
     /// </summary>
     private void Fail(Exception failure)
     {
@@ -37,7 +38,7 @@ public sealed partial class RaftMetadataLog
         {
             try
             {
-                work(); // may bring a request that somebody waits for; it is ended below
+                work(); // May enqueue a request that a caller awaits; it is failed below.
             }
             catch (Exception failure)
             {
@@ -51,7 +52,7 @@ public sealed partial class RaftMetadataLog
         return true;
     }
 
-    /// <summary>Ends every open request: those that nobody can have decided with the given code.</summary>
+    /// <summary>Fails every pending request. Those that cannot have been committed get the given code.</summary>
     private void RefuseOpen(ErrorCode code, string detail)
     {
         foreach (Proposal proposal in pending.Values)

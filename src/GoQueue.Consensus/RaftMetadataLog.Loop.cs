@@ -6,7 +6,7 @@ using GoQueue.Storage.Directories;
 
 namespace GoQueue.Consensus;
 
-/// <content>The loop: one turn after the other, each with one flush at most.</content>
+/// <content>The Raft loop. Turns run sequentially, each with at most one flush.</content>
 public sealed partial class RaftMetadataLog
 {
     private readonly List<RaftEffect> effects = [];
@@ -19,7 +19,7 @@ public sealed partial class RaftMetadataLog
     private TimeSpan armedFor = TimeSpan.MaxValue;
     private bool isFlushOwed;
 
-    /// <summary>Before anybody knows of this log: a sole voter elects itself and applies all it has.</summary>
+    /// <summary>Runs the first step before the log is visible to callers. A sole voter elects itself and applies its whole log.</summary>
     private void Begin(string path)
     {
         try
@@ -74,7 +74,7 @@ public sealed partial class RaftMetadataLog
             again = HasWork() || !isDone;
             close = isClosing && !again && !isClosed && openProposals == 0 && !isSnapshotRunning;
             isClosed |= close;
-            isTurnAsked = again || close; // once closed, nobody asks again
+            isTurnAsked = again || close; // Stays set after closing, so no further turn is scheduled.
         }
 
         if (again)
@@ -91,7 +91,7 @@ public sealed partial class RaftMetadataLog
         }
     }
 
-    /// <summary>Under the gate.</summary>
+    /// <summary>The caller holds <c>gate</c>.</summary>
     private bool HasWork() => arrived.Count > 0 || inbox.Count > 0 || posted.Count > 0;
 
     private void TakeQueued()
@@ -110,7 +110,7 @@ public sealed partial class RaftMetadataLog
         }
     }
 
-    /// <summary>False when there is more to do at once.</summary>
+    /// <summary>Runs one turn. Returns false if more work is ready.</summary>
     private bool Turn()
     {
         turnTime = Now();
@@ -144,7 +144,7 @@ public sealed partial class RaftMetadataLog
 
     private void Step(RaftInput input) => core.Step(input, turnTime, effects);
 
-    /// <summary>Does what the core asked for, flushes, and goes on with what follows from that.</summary>
+    /// <summary>Executes the core's effects, flushes, and repeats with any resulting effects.</summary>
     private void CarryOut()
     {
         while (effects.Count > 0)
@@ -164,8 +164,8 @@ public sealed partial class RaftMetadataLog
     }
 
     /// <summary>
-    /// Hard states, truncations and entries in their order; only then anything is sent. False when there was no room for all entries: then nothing is sent
-    /// at all, and the core forgets what is not on the disk.
+    /// Writes hard states, truncations and entries in order, before any message is sent. Returns false if the disk is full; then no message
+    /// is sent and the core drops the unwritten entries.
     /// </summary>
     private bool WriteAll()
     {
@@ -186,7 +186,7 @@ public sealed partial class RaftMetadataLog
                     toWrite.AddRange(append.Entries);
                     break;
                 case RaftEffect.InstallSnapshot install:
-                    toWrite.Clear(); // of the log that the snapshot replaces
+                    toWrite.Clear(); // These entries belong to the log that the snapshot replaces.
                     Install(install.Snapshot, wall);
                     break;
                 case RaftEffect.SetTimer set:
@@ -214,7 +214,9 @@ public sealed partial class RaftMetadataLog
         return false;
     }
 
-    /// <summary>Null when all of it is written; else it is not, but for what stands below the last index.</summary>
+    /// <summary>
+    /// Writes the buffered entries. Returns null on success. On a full disk, only the entries up to the disk's last index were written.
+    /// </summary>
     private DiskFullException? TryWrite(UnixMillis wall)
     {
         if (toWrite.Count == 0)
@@ -237,7 +239,9 @@ public sealed partial class RaftMetadataLog
         }
     }
 
-    /// <summary>Null when the entries from there on are cut off; else they wait for that, and nothing is written behind them.</summary>
+    /// <summary>
+    /// Truncates the log from the index. Returns null on success. On a full disk, the truncation is deferred and blocks further appends.
+    /// </summary>
     private DiskFullException? TryTruncate(long from)
     {
         try
@@ -255,7 +259,7 @@ public sealed partial class RaftMetadataLog
         }
     }
 
-    /// <summary>One flush for all that this turn wrote; told to the core, whose answers go out in the next round.</summary>
+    /// <summary>Flushes all writes of this turn once and notifies the core, whose responses are sent in the next iteration.</summary>
     private void FlushWritten()
     {
         bool isDeferred = options.Has(RaftFaults.CountBeforeFlush) && !isFlushOwed;
@@ -294,7 +298,7 @@ public sealed partial class RaftMetadataLog
         }
     }
 
-    /// <summary>Reads that are decided are noted; answers the index up to which to apply.</summary>
+    /// <summary>Records the results of reads and returns the index up to which entries should be applied.</summary>
     private long TakeOutcomes()
     {
         long applyTo = 0;

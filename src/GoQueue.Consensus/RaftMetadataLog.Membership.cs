@@ -7,7 +7,7 @@ using GoQueue.Metadata.Quorum;
 
 namespace GoQueue.Consensus;
 
-/// <content>Changes of membership and handing over the lead: here when this node leads, else through the leader.</content>
+/// <content>Membership changes and leadership transfer. The leader executes them; other nodes forward them.</content>
 public sealed partial class RaftMetadataLog
 {
     private const int MaxOpenAdmin = 100;
@@ -86,14 +86,14 @@ public sealed partial class RaftMetadataLog
                 request.End(refused);
             }
 
-            return; // else once more, until the request's time is over
+            return; // Otherwise retried until the request times out.
         }
 
         long last = core.Log.LastIndex;
         Step(new RaftInput.Change(change));
         if (core.Log.LastIndex == last)
         {
-            request.End(core.Check(change)); // so already, or refused as of this moment
+            request.End(core.Check(change)); // The change is already in effect, or is no longer allowed.
             return;
         }
 
@@ -133,10 +133,10 @@ public sealed partial class RaftMetadataLog
     {
         if (request.State != AdminState.Forwarded)
         {
-            return; // its time was over
+            return; // The request has already timed out.
         }
 
-        // Asking again is harmless: a change that is made already changes nothing.
+        // Retrying is safe because membership changes are idempotent.
         bool isWorthRepeating = !answer.IsOk && answer.Error.Code
             is ErrorCode.NotController or ErrorCode.MetadataUnavailable or ErrorCode.Unreachable or ErrorCode.ShuttingDown or ErrorCode.StorageFailure
             or ErrorCode.OutcomeUnknown or ErrorCode.Overloaded;
@@ -159,7 +159,7 @@ public sealed partial class RaftMetadataLog
             if (core.Log.TermAt(request.Index) != request.Term)
             {
                 request.WasTried = true;
-                request.State = AdminState.Waiting; // another leader replaced it; asking again is harmless
+                request.State = AdminState.Waiting; // Another leader overwrote the entry; retrying is safe.
             }
             else if (core.Commit >= request.Index)
             {

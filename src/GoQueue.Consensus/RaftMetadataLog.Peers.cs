@@ -9,7 +9,7 @@ using GoQueue.Metadata.Commands;
 
 namespace GoQueue.Consensus;
 
-/// <content>To and from the other members. What arrives is decoded where it arrives and queued within bounds.</content>
+/// <content>Communication with other members. Incoming messages are decoded on the receiving thread and put in bounded queues.</content>
 public sealed partial class RaftMetadataLog
 {
     private const int MaxRemoteBatches = 256;
@@ -40,7 +40,7 @@ public sealed partial class RaftMetadataLog
             to.Node,
             isBulk ? PeerMessageKind.RaftSnapshot : PeerMessageKind.Raft,
             isBulk ? PeerChannel.Bulk : PeerChannel.Control,
-            SharedBuffer.CopyOf(sending.WrittenSpan)); // what is dropped is sent again
+            SharedBuffer.CopyOf(sending.WrittenSpan)); // Raft resends dropped messages.
     }
 
     private void OnRaftMessage(PeerMessage arrivedMessage)
@@ -54,7 +54,7 @@ public sealed partial class RaftMetadataLog
 
         if (to != self.Incarnation)
         {
-            return; // for the disk that was here before
+            return; // Addressed to a previous incarnation of this node.
         }
 
         bool ask;
@@ -86,7 +86,7 @@ public sealed partial class RaftMetadataLog
 
     private void LoseLink(PeerLinkChange change)
     {
-        // A refused attempt names no disk: then it speaks of whoever is the member.
+        // A failed connection attempt carries no incarnation, so use the one in the current configuration.
         Guid incarnation = change.Incarnation != Guid.Empty ? change.Incarnation : core.Configuration.Find(change.Peer)?.Incarnation ?? Guid.Empty;
         Step(new RaftInput.LinkLost(new MemberId(change.Peer, incarnation)));
     }
@@ -100,7 +100,7 @@ public sealed partial class RaftMetadataLog
 
         foreach (ReadOnlyMemory<byte> command in commands)
         {
-            // What could not be applied must not get into the log: every member would stop at it.
+            // Keep invalid commands out of the log: every member would fail when applying them.
             if (!CommandEnvelope.Read(command.Span).TryGet(out (CommandEnvelope Envelope, MetadataCommand Command) read, out Error error))
             {
                 return Reply(error.Code == ErrorCode.CorruptLog ? error with { Code = ErrorCode.MalformedRequest } : error);

@@ -7,8 +7,8 @@ using GoQueue.Core.Peers;
 namespace GoQueue.Consensus;
 
 /// <content>
-/// Proposals: into the own log when this node leads, else to the leader. Each keeps its number until it shows up applied here; until then it is handed to
-/// whoever leads, as often as it takes, and the state applies it once.
+/// Proposals. The leader appends them; other nodes forward them. A proposal keeps its sequence number and is resent to the current leader
+/// until it is applied on this node. The state machine applies it only once.
 /// </content>
 public sealed partial class RaftMetadataLog
 {
@@ -26,7 +26,7 @@ public sealed partial class RaftMetadataLog
     private int forwards;
     private RaftConfiguration? announced;
 
-    /// <summary>After a change of leader everything that the old one had is handed to the new one.</summary>
+    /// <summary>After a leader change, requeues the proposals that were sent to the previous leader.</summary>
     private void FollowLeadership()
     {
         if (!ReferenceEquals(announced, core.Configuration))
@@ -65,7 +65,7 @@ public sealed partial class RaftMetadataLog
         waiting = new Queue<Proposal>(pending.Values);
     }
 
-    /// <summary>False when more can be moved at once.</summary>
+    /// <summary>Appends or forwards queued proposals. Returns false if more can be processed immediately.</summary>
     private bool MoveProposals()
     {
         if (waiting.Count == 0)
@@ -112,7 +112,7 @@ public sealed partial class RaftMetadataLog
         Step(new RaftInput.Propose(WrapGroup()));
     }
 
-    /// <summary>What fits a group, in order; handed over from here on.</summary>
+    /// <summary>Dequeues, in order, the proposals that fit in one group and marks them as sent.</summary>
     private void TakeGroup(int maxCount)
     {
         group.Clear();
@@ -121,7 +121,7 @@ public sealed partial class RaftMetadataLog
         {
             if (!pending.ContainsKey(next.Sequence))
             {
-                waiting.Dequeue(); // decided while it waited to be handed to the next leader
+                waiting.Dequeue(); // Committed while it was queued for the next leader.
                 continue;
             }
 
@@ -168,7 +168,7 @@ public sealed partial class RaftMetadataLog
         }
         catch (Exception failure)
         {
-            // The transport promises none; whatever it was, the call may have been handled, and the loop decides what follows.
+            // The transport should not throw. If it does, the leader may have handled the call, and the loop decides what to do.
             return new Error(ErrorCode.OutcomeUnknown, failure.Message);
         }
     }
@@ -178,7 +178,7 @@ public sealed partial class RaftMetadataLog
         forwards--;
         if (answer.IsOk)
         {
-            return; // the leader has them; they are answered when they are applied here
+            return; // The leader has the proposals; they complete when they are applied here.
         }
 
         bool isUntouched = answer.Error.Code is ErrorCode.Unreachable or ErrorCode.NotController or ErrorCode.MetadataUnavailable or ErrorCode.ShuttingDown
@@ -190,13 +190,13 @@ public sealed partial class RaftMetadataLog
         {
             if (!pending.ContainsKey(proposal.Sequence))
             {
-                continue; // applied, or given up
+                continue; // Already applied or abandoned.
             }
 
             proposal.Handed -= isUntouched ? 1 : 0;
             if (!proposal.IsTaken || proposal.Attempts != attempt)
             {
-                continue; // with another leader already
+                continue; // Already requeued or sent to another leader.
             }
 
             if (isFinal && proposal.Handed == 0)
@@ -216,7 +216,7 @@ public sealed partial class RaftMetadataLog
         }
     }
 
-    /// <summary>Ends a proposal that was not applied.</summary>
+    /// <summary>Fails a proposal that was not applied.</summary>
     private void Drop(Proposal proposal, Error error)
     {
         pending.Remove(proposal.Sequence);
@@ -228,7 +228,7 @@ public sealed partial class RaftMetadataLog
         proposal.Complete(error);
     }
 
-    /// <summary>Proposals of another node, for this one to put into its log.</summary>
+    /// <summary>Appends proposals that another node forwarded.</summary>
     private void TakeRemote(IReadOnlyList<ReadOnlyMemory<byte>> commands, TaskCompletionSource<Result<long>> answer)
     {
         lock (gate)
@@ -247,7 +247,7 @@ public sealed partial class RaftMetadataLog
         taken.Add((first, core.Log.LastIndex, answer));
     }
 
-    /// <summary>They are in the log: from now on they may take effect whatever becomes of this node.</summary>
+    /// <summary>Acknowledges forwarded proposals that are now in the log. They may take effect even if this node fails.</summary>
     private void AnswerTaken()
     {
         foreach ((_, _, TaskCompletionSource<Result<long>> answer) in taken)
@@ -268,7 +268,7 @@ public sealed partial class RaftMetadataLog
         taken.Clear();
     }
 
-    /// <summary>There was no room for the entries from there on, and nobody was sent any of them.</summary>
+    /// <summary>Rejects the proposals from the given index on because the disk is full. None of them were replicated.</summary>
     private void RefuseTaken(long from)
     {
         Error full = new(ErrorCode.DiskFull, "not enough disk space for the change; free disk space and retry");
@@ -290,7 +290,9 @@ public sealed partial class RaftMetadataLog
         }
     }
 
-    /// <summary>After a snapshot from the leader: what is in it is decided, but its outcome is not told.</summary>
+    /// <summary>
+    /// Completes the proposals that a snapshot from the leader covers. They are committed, but their results are unknown.
+    /// </summary>
     private void ForgetAppliedElsewhere()
     {
         foreach (Proposal proposal in pending.Values.Where(proposal => state.IsApplied(self.Incarnation, boot, proposal.Sequence)).ToList())
@@ -303,7 +305,7 @@ public sealed partial class RaftMetadataLog
         waiting = new Queue<Proposal>(pending.Values.Where(proposal => !proposal.IsTaken));
     }
 
-    /// <summary>Nobody waits for ever: the oldest are told what is known of them.</summary>
+    /// <summary>Fails proposals that have timed out. The error states whether they may still take effect.</summary>
     private void ExpireProposals()
     {
         bool isExpired = false;

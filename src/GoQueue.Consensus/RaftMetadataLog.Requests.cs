@@ -6,7 +6,7 @@ using GoQueue.Core.Peers;
 
 namespace GoQueue.Consensus;
 
-/// <content>Reads that cannot be stale, here when this node leads, else through the leader; and the time that requests have.</content>
+/// <content>Linearizable reads, confirmed locally or through the leader, and request timeouts.</content>
 public sealed partial class RaftMetadataLog
 {
     private const int MaxOpenReads = 100_000;
@@ -26,7 +26,7 @@ public sealed partial class RaftMetadataLog
         return PostRequest(() => QueueRead(read)) is { } refused ? refused : await read.Answer.Task.UnlessCancelledAsync(cancellationToken);
     }
 
-    /// <summary>Null when the loop will answer.</summary>
+    /// <summary>Queues a request for the loop. Returns null if it was accepted, or else the error.</summary>
     private Error? PostRequest(Action work)
     {
         lock (gate)
@@ -78,7 +78,7 @@ public sealed partial class RaftMetadataLog
         RefuseRemoteReads();
         if (readsWaiting.Count > 0 && !isAskingLeader && core.Leader is { } leader && environment.Peers is { } peers && turnTime >= retryReadsAt)
         {
-            // One question for all that wait; who comes later is not covered by it and waits for the next.
+            // One read-index request covers all waiting reads. Later reads must wait for the next request.
             isAskingLeader = true;
             _ = AskLeaderAsync(peers, leader.Node, readsWaiting);
             readsWaiting = [];
@@ -153,7 +153,7 @@ public sealed partial class RaftMetadataLog
         read.Answer.TrySetResult(answer);
     }
 
-    /// <summary>Answers what is done by now, after everything that this turn brought is applied.</summary>
+    /// <summary>Completes finished requests, after this turn's entries have been applied.</summary>
     private void SettleRequests()
     {
         foreach (ReadRequest read in readsAtIndex)
@@ -173,7 +173,7 @@ public sealed partial class RaftMetadataLog
         admin.RemoveAll(request => request.State == AdminState.Ended);
     }
 
-    /// <summary>What waited for its whole time is answered. A closing node gives everything a last short time.</summary>
+    /// <summary>Fails requests that have timed out. A closing node allows all requests a short grace period.</summary>
     private void ExpireRequests()
     {
         ExpireProposals();
@@ -226,7 +226,7 @@ public sealed partial class RaftMetadataLog
 
     private void EndReads(Error error) => EndReadsWhere(static _ => true, error);
 
-    /// <summary>When the loop must look again although nothing comes in.</summary>
+    /// <summary>Returns the next time at which the loop must run even without input.</summary>
     private TimeSpan RequestDeadline()
     {
         TimeSpan due = closeBy ?? TimeSpan.MaxValue;

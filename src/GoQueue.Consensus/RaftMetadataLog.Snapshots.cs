@@ -5,14 +5,16 @@ using GoQueue.Storage.Directories;
 
 namespace GoQueue.Consensus;
 
-/// <content>Snapshots: taken beside the loop from an immutable image, and taken over from the leader.</content>
+/// <content>Taking snapshots in the background from an immutable image, and installing snapshots from the leader.</content>
 public sealed partial class RaftMetadataLog
 {
     private long bytesSinceSnapshot;
     private long lastSnapshotTry;
     private bool isSnapshotRunning;
 
-    /// <summary>Takes over the state of the leader. What this node had proposed and the snapshot holds is decided, but what came of it is not in there.</summary>
+    /// <summary>
+    /// Installs the leader's snapshot. Local proposals that it covers are committed, but the snapshot does not contain their results.
+    /// </summary>
     private void Install(RaftSnapshot snapshot, UnixMillis wall)
     {
         if (!ReplicatedState.ReadSnapshot(snapshot.State.Span, snapshot.Index).TryGet(out ReplicatedState? received, out Error error))
@@ -70,7 +72,7 @@ public sealed partial class RaftMetadataLog
             throw new IOException("a snapshot of the metadata could not be written", failure);
         }
 
-        // The log goes on from the snapshot before, so that a start can do with that one when the newest is damaged.
+        // Compact only up to the previous snapshot, so that recovery can fall back to it if the newest is corrupt.
         long compactTo = core.Snapshot?.Index ?? 0;
         if (taken.Index > compactTo)
         {

@@ -3,7 +3,7 @@ using GoQueue.Metadata.Quorum;
 
 namespace GoQueue.Consensus;
 
-/// <content>What this node knows of the quorum, published at the end of every turn.</content>
+/// <content>This node's view of the quorum, published at the end of every turn.</content>
 public sealed partial class RaftMetadataLog
 {
     private readonly Feed<StatusFacts> status;
@@ -29,7 +29,7 @@ public sealed partial class RaftMetadataLog
         }
     }
 
-    /// <summary>Proposals of this node that are not decided or given up yet. What the simulator looks at; nothing of the product asks for it.</summary>
+    /// <summary>The number of this node's proposals that are neither committed nor abandoned. Used only by the simulator.</summary>
     internal int OpenProposals
     {
         get
@@ -49,7 +49,8 @@ public sealed partial class RaftMetadataLog
     {
         StatusFacts before = status?.Newest ?? StatusFacts.None;
         bool mayAct = !isFailed && core.HasDecidedInTerm && state.AppliedIndex >= Math.Min(core.Commit, core.Durable) && core.Configuration.IsMember(self);
-        MemberId? leader = isFailed ? null : core.Leader; // after a failure this node hears of no change: its broker knows no controller, is fenced, and what it led goes to others
+        // A failed log receives no updates. Without a known controller, the broker is fenced and its partitions get new leaders.
+        MemberId? leader = isFailed ? null : core.Leader;
         bool isNews = before.Leader != leader || before.Term != core.Term || before.MayAct != mayAct || !ReferenceEquals(before.Configuration, core.Configuration);
         return new StatusFacts
         {

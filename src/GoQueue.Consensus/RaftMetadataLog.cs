@@ -14,15 +14,15 @@ using Microsoft.Extensions.Logging;
 namespace GoQueue.Consensus;
 
 /// <summary>
-/// The metadata log of a cluster: a member of a Raft group, with its disk and its connections. Everything happens in the turns of one loop, which owns the
-/// core, the disk and the state; callers queue what they want and wait. A cluster of one node is a group of one voter.
+/// The cluster's metadata log: one Raft member with its storage and connections. A single loop owns the core, the disk and the state;
+/// callers enqueue requests and wait. A single-node cluster is a Raft group with one voter.
 /// </summary>
 /// <remarks>
-/// One turn: take what was queued; step the core; write entries and hard state; send; flush once for all of it; apply what is decided; publish the image;
-/// answer. What comes in meanwhile is the next group, which is all the batching there is.
+/// Each turn dequeues requests, steps the core, writes entries and hard state, sends messages, flushes once, applies committed entries,
+/// publishes the image and completes requests. Requests that arrive during a turn form the next group; there is no other batching.
 /// <code>
-/// Open --the disk fails--> Failed   (the image stays readable; everything else is refused until a restart)
-/// Open, Failed --DisposeAsync--> Closing --nothing is open any more--> Closed
+/// Open --the disk fails--> Failed   (the image stays readable; all requests are rejected until a restart)
+/// Open, Failed --DisposeAsync--> Closing --no pending requests--> Closed
 /// </code>
 /// </remarks>
 public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITurn
@@ -40,7 +40,7 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
     private readonly TaskCompletionSource closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ReplicatedState state;
 
-    // Shared between callers and the loop, under the gate.
+    // Shared between callers and the loop. Guarded by gate.
     private readonly Lock gate = new();
     private Queue<Proposal> arrived = new();
     private List<(MemberId From, RaftMessage Message)> inbox = [];
@@ -48,7 +48,7 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
     private long nextSequence = 1;
     private int openProposals;
     private int remoteBatches;
-    private bool isTurnAsked = true; // until opening is done
+    private bool isTurnAsked = true; // Prevents turns from being scheduled until opening completes.
     private bool isClosing;
     private bool isFailed;
     private bool isClosed;
@@ -74,17 +74,21 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
     public MetadataImage Image => feed.Newest;
 
     /// <summary>
-    /// Creates the member in an empty directory, restores it, or takes over what the program before Raft wrote; reads the disk on the calling thread. A sole
-    /// voter shows everything in its image when this returns. Joins the transport: before its first link.
+    /// Creates a member in an empty directory or recovers an existing one, reading the disk on the calling thread. A sole voter's image is
+    /// up to date on return. Registers with the transport, so call it before the first peer connects.
     /// </summary>
-    /// <param name="genesis">Of the cluster; counts until the log or a snapshot says otherwise. This node need not be in it: then it waits to be added.</param>
-    /// <exception cref="MetadataLogUnusableException">What is stored cannot be used as it is.</exception>
-    /// <exception cref="NewerFormatException">A file is of a later version; nothing was changed.</exception>
+    /// <param name="genesis">
+    /// The cluster's genesis, which applies until the log or a snapshot changes the membership. A node that is not in it waits to be added.
+    /// </param>
+    /// <exception cref="MetadataLogUnusableException">The stored metadata is unusable.</exception>
+    /// <exception cref="NewerFormatException">A file has a newer format version. Nothing was changed.</exception>
     /// <exception cref="IOException">The disk failed.</exception>
     public static RaftMetadataLog Open(ILogDirectory directory, Genesis genesis, RaftOptions options, RaftEnvironment environment) =>
         OpenWith(engine: null, directory, genesis, options, environment);
 
-    /// <param name="engine">Makes another protocol than <see cref="RaftCore"/> from what the disk holds; what it is given asks the loop for a step.</param>
+    /// <param name="engine">
+    /// Creates an alternative to <see cref="RaftCore"/> from the recovered state. Its callback argument requests a step from the loop.
+    /// </param>
     internal static RaftMetadataLog OpenWith(
         Func<RaftStart, Action, IRaftCore>? engine, ILogDirectory directory, Genesis genesis, RaftOptions options, RaftEnvironment environment)
     {
@@ -97,7 +101,8 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
     }
 
     /// <summary>
-    /// The cluster id that the metadata in a directory has already; null when it has none, or none yet in a snapshot. For the genesis of a cluster of one node.
+    /// Returns the cluster id from the newest snapshot in a directory, or null if no snapshot has one. Used for the genesis of a
+    /// single-node cluster.
     /// </summary>
     /// <exception cref="MetadataLogUnusableException">The stored metadata cannot be used as it is.</exception>
     public static string? FindClusterId(ILogDirectory directory)
@@ -115,7 +120,7 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
             return malformed;
         }
 
-        MetadataImage image = Image; // its level only rises: what fits it is read by every node
+        MetadataImage image = Image; // The format level only increases, so every node can read a command that fits it.
         if (image.Level < FormatLevel.Newest)
         {
             if (!CommandLevel.Fit(command, image, node => environment.Peers?.LevelOf(node)).TryGet(out MetadataCommand? fitting, out Error tooNew))
@@ -141,7 +146,7 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
     public ValueTask<MetadataImage> WaitForChangeAsync(long seenVersion, CancellationToken cancellationToken) =>
         feed.WaitForNewerAsync(seenVersion, cancellationToken);
 
-    /// <summary>Refuses what is new, decides what waits as far as it can be decided soon, closes the log properly and wakes whoever waits.</summary>
+    /// <summary>Rejects new requests, briefly waits for pending ones to commit, closes the log cleanly and wakes all waiters.</summary>
     public async ValueTask DisposeAsync()
     {
         bool ask;
@@ -161,7 +166,7 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
         await StopEngineAsync();
     }
 
-    /// <summary>Ends what a protocol does on threads of its own; it may come first when the loop is gone, as after the crash of a test.</summary>
+    /// <summary>Stops the engine's own threads. May be called before disposal if the loop is gone, as after a simulated crash.</summary>
     internal async ValueTask StopEngineAsync()
     {
         if (core is IRaftEngine engine)
@@ -204,7 +209,7 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
         return null;
     }
 
-    /// <summary>Under the gate.</summary>
+    /// <summary>Returns the error with which new requests are rejected, or null. The caller holds <c>gate</c>.</summary>
     private Error? RefusalNow()
     {
         if (isClosing)
@@ -215,7 +220,7 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
         return isFailed ? new Error(ErrorCode.StorageFailure, "the metadata log stopped after a disk failure; restart the node") : null;
     }
 
-    /// <summary>Hands work to the loop. False once it is closed: then nobody does it.</summary>
+    /// <summary>Queues work for the loop. Returns false, and drops the work, if the log is closed.</summary>
     private bool Post(Action work)
     {
         bool ask;

@@ -3,61 +3,63 @@ using GoQueue.Storage;
 
 namespace GoQueue.Consensus;
 
-/// <summary>Times, bounds and intervals of the Raft metadata log. The times are to be the same on all members.</summary>
+/// <summary>Timeouts, limits and intervals of the Raft metadata log. All members should use the same timing values.</summary>
 public sealed record RaftOptions
 {
-    /// <summary>Between two signs of life of a leader. Default 50 ms; shorter finds failures sooner and costs messages.</summary>
+    /// <summary>
+    /// The interval between leader heartbeats. Default 50 ms. A shorter interval detects failures sooner but sends more messages.
+    /// </summary>
     public TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
-    /// Silence of the leader after which an election may begin, at the least. Default 300 ms. At least three heartbeats, else one late message makes
-    /// an election.
+    /// The minimum election timeout. Default 300 ms. Must be at least three heartbeat intervals, so that one late message does not cause an
+    /// election.
     /// </summary>
     public TimeSpan ElectionTimeoutMin { get; init; } = TimeSpan.FromMilliseconds(300);
 
     /// <summary>
-    /// The same at the most; each member draws between the two, so that they rarely begin together. A leader that has not heard of a majority for this
-    /// time steps down. Default 600 ms.
+    /// The maximum election timeout. Each member picks a random timeout in the range, so that members rarely campaign simultaneously. A
+    /// leader without contact to a majority for this long steps down. Default 600 ms.
     /// </summary>
     public TimeSpan ElectionTimeoutMax { get; init; } = TimeSpan.FromMilliseconds(600);
 
     /// <summary>
-    /// After the connection to the leader broke: longest delay before the first pre-vote. Default 20 ms, enough for the others to see their
-    /// connections break too.
+    /// The maximum delay before the first pre-vote after the connection to the leader breaks. Default 20 ms, enough for the other members
+    /// to detect the break too.
     /// </summary>
     public TimeSpan LinkLossDelay { get; init; } = TimeSpan.FromMilliseconds(20);
 
     /// <summary>
-    /// Lets a leader serve reads without a round of questions while its lease holds. Then a broken connection is no evidence and elections wait for
-    /// silence, because a lease is only good when nobody else can be elected during it. Default off: a round costs one round trip.
+    /// Lets a leader serve reads without a heartbeat round while its lease is valid. A broken connection then no longer triggers an early
+    /// election, because no other leader may be elected during a lease. Default off; a round costs one round trip.
     /// </summary>
     public bool LeaseReads { get; init; }
 
-    /// <summary>Bytes of entries in one message. Default 128 KiB; a larger entry goes alone.</summary>
+    /// <summary>The maximum bytes of entries in one message. Default 128 KiB. A larger entry is sent alone.</summary>
     public int MaxAppendBytes { get; init; } = 128 << 10;
 
-    /// <summary>Messages with entries that may be on their way to one member. Default 64.</summary>
+    /// <summary>The maximum number of in-flight append messages per member. Default 64.</summary>
     public int MaxInflightAppends { get; init; } = 64;
 
-    /// <summary>Bytes of entries that may be on their way to one member. Default 2 MiB.</summary>
+    /// <summary>The maximum bytes of in-flight entries per member. Default 2 MiB.</summary>
     public int MaxInflightBytes { get; init; } = 2 << 20;
 
-    /// <summary>Bytes of one piece of a snapshot. Default 256 KiB; one piece per member is on its way.</summary>
+    /// <summary>The size of a snapshot chunk. Default 256 KiB. One chunk per member is in flight.</summary>
     public int SnapshotChunkBytes { get; init; } = 256 << 10;
 
-    /// <summary>A larger snapshot is refused by its receiver. Default 256 MiB.</summary>
+    /// <summary>The largest snapshot that a receiver accepts. Default 256 MiB.</summary>
     public long MaxSnapshotBytes { get; init; } = 256L << 20;
 
-    /// <summary>Entries a learner may be behind and still be promoted. Default 256.</summary>
+    /// <summary>The maximum lag, in entries, at which a learner can be promoted. Default 256.</summary>
     public int PromoteLagEntries { get; init; } = 256;
 
-    /// <summary>Entries between two snapshots. Default 10,000: a start applies at most about so many.</summary>
+    /// <summary>The number of entries between snapshots, and roughly the most that startup replays. Default 10,000.</summary>
     public int SnapshotEveryEntries { get; init; } = 10_000;
 
-    /// <summary>Bytes of entries between two snapshots. Default 8 MiB; twice that is what the log holds in memory.</summary>
+    /// <summary>The bytes of entries between snapshots. Default 8 MiB. The log holds twice this amount in memory.</summary>
     public int SnapshotEveryBytes { get; init; } = 8 << 20;
 
-    /// <summary>Proposals that may wait here, not counting those of other nodes; further ones are refused as overloaded. Default 4096.</summary>
+    /// <summary>The maximum number of pending local proposals. Further ones fail with <c>Overloaded</c>. Default 4096.</summary>
     public int MaxQueuedProposals { get; init; } = 4096;
 
     /// <summary>
@@ -66,13 +68,16 @@ public sealed record RaftOptions
     /// </summary>
     public int MaxGroupBytes { get; init; } = 2 << 20;
 
-    /// <summary>Messages of peers that may wait; further ones are dropped, which Raft survives. Default 4096.</summary>
+    /// <summary>The maximum number of queued peer messages. Further ones are dropped, which Raft tolerates. Default 4096.</summary>
     public int MaxQueuedMessages { get; init; } = 4096;
 
-    /// <summary>How long a proposal, a read or a change of membership waits for a leader and its decision. Default 10 s.</summary>
+    /// <summary>How long a proposal, read or membership change waits for a leader to complete it. Default 10 s.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>The log beneath: small segments, because only whole ones below a snapshot can go; no tail cache, because the entries are in memory anyway.</summary>
+    /// <summary>
+    /// Options of the underlying log. Segments are small because only whole segments below a snapshot can be deleted. The tail cache is off
+    /// because the entries are already in memory.
+    /// </summary>
     public PartitionLogOptions Log { get; init; } = new()
     {
         SegmentBytes = 4 << 20,
@@ -81,7 +86,7 @@ public sealed record RaftOptions
         RecycleSegments = false,
     };
 
-    /// <summary>Deliberate bugs; see there.</summary>
+    /// <summary>The deliberate bugs to inject, for tests.</summary>
     internal RaftFaults Faults
     {
         get;
@@ -92,10 +97,10 @@ public sealed record RaftOptions
         }
     }
 
-    /// <summary>Whether a bug is planted. A constant in processes that are no tests.</summary>
+    /// <summary>Returns true if the deliberate bug is enabled. Constant false outside test processes.</summary>
     internal bool Has(RaftFaults fault) => GoQueue.Core.DeliberateBugSwitch.IsOn && (Faults & fault) != 0;
 
-    /// <summary>How long a majority's answers keep others from being elected: somewhat less than the shortest silence they wait for, for clocks that run at different speed.</summary>
+    /// <summary>The duration of the leader lease: slightly less than the minimum election timeout, to allow for clock drift.</summary>
     internal TimeSpan LeaseDuration => ElectionTimeoutMin * 0.9;
 
     internal void Check()

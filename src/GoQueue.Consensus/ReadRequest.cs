@@ -2,14 +2,14 @@ using GoQueue.Core;
 
 namespace GoQueue.Consensus;
 
-/// <summary>A read that waits for an index that is not stale, and then for the image that has it applied.</summary>
+/// <summary>A linearizable read. It waits for a confirmed read index, and then until that index is applied.</summary>
 internal sealed class ReadRequest(TimeSpan deadline, bool isRemote)
 {
     public TaskCompletionSource<Result<long>> Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public TimeSpan Deadline { get; } = deadline;
 
-    /// <summary>Of another node: it gets the index and waits itself.</summary>
+    /// <summary>True if another node sent the read. That node receives the index and waits for its own state to reach it.</summary>
     public bool IsRemote { get; } = isRemote;
 
     public long Index { get; set; }

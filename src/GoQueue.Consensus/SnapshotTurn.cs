@@ -6,7 +6,7 @@ using GoQueue.Metadata;
 
 namespace GoQueue.Consensus;
 
-/// <summary>Encodes and writes one snapshot beside the loop, from what never changes.</summary>
+/// <summary>Encodes and writes one snapshot in the background, from immutable data.</summary>
 internal sealed class SnapshotTurn(
     RaftDisk disk, long index, long term, RaftConfiguration configuration, byte[] sessions, MetadataImage image, Action<RaftSnapshot?, Exception?> done) : ITurn
 {

@@ -15,7 +15,7 @@ internal sealed record StatusFacts
 
     public MemberId? Leader { get; init; }
 
-    /// <summary>Leads, and knows all that was decided before its term.</summary>
+    /// <summary>True if this node is the leader and knows everything committed before its term.</summary>
     public bool MayAct { get; init; }
 
     public TimeSpan LeaseUntil { get; init; }

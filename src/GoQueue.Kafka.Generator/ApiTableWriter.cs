@@ -4,7 +4,7 @@ using System.Text;
 
 namespace GoQueue.Kafka.Generator;
 
-/// <summary>Writes the keys of requests and their table.</summary>
+/// <summary>Generates the <c>ApiKey</c> enum and the table of supported APIs.</summary>
 internal static class ApiTableWriter
 {
     public static string Write(IEnumerable<(string Area, Api Api)> apis)

@@ -8,7 +8,7 @@ using Microsoft.CodeAnalysis.Text;
 
 namespace GoQueue.Kafka.Generator;
 
-/// <summary>Turns the schema files of Kafka's protocol into the types of its messages, which read and write themselves.</summary>
+/// <summary>Generates message types with their serialization code from the Kafka protocol schema files.</summary>
 [Generator(LanguageNames.CSharp)]
 public sealed class CodecGenerator : IIncrementalGenerator
 {
@@ -34,7 +34,7 @@ public sealed class CodecGenerator : IIncrementalGenerator
         SourceText text = file.GetText() ?? SourceText.From("");
         try
         {
-            // Groups.classic.schema is the area Groups.
+            // The area is the first part of the file name: Groups.classic.schema belongs to Groups.
             return new SchemaReader(Path.GetFileName(file.Path).Split('.')[0]).Read(text.Lines.Select(static line => line.ToString()));
         }
         catch (SchemaException wrong)

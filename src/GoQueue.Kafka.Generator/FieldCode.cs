@@ -1,11 +1,11 @@
 namespace GoQueue.Kafka.Generator;
 
-/// <summary>The C# of one field.</summary>
+/// <summary>Generates the C# code for one field.</summary>
 internal static class FieldCode
 {
     private const string Records = "records";
 
-    /// <summary>Null for a struct.</summary>
+    /// <summary>Returns the C# type and codec method of a primitive type, or null for a struct.</summary>
     private static (string Type, string Method)? Plain(string type) => type switch
     {
         "bool" => ("bool", "Boolean"),
@@ -20,7 +20,10 @@ internal static class FieldCode
         _ => null,
     };
 
-    /// <summary>Records of a request are a part of what came over the network, those of a response parts of the log: neither is copied for its message.</summary>
+    /// <summary>
+    /// Returns the C# type of a field. Records are not copied: a request references the network buffer, and a response references slices of
+    /// the log.
+    /// </summary>
     public static string TypeOf(Field field, Message message) =>
         field.Type == Records ? (message.IsRequest ? "ReadOnlySequence<byte>" : "System.Collections.Generic.IReadOnlyList<BufferSlice>")
         : (Plain(field.Type)?.Type ?? field.Type) + (field.IsArray ? "[]" : "") + (field.Nullable is null ? "" : "?");
@@ -57,7 +60,8 @@ internal static class FieldCode
         string value = field.Name;
         if (field.Nullable is { } versions && MessageWriter.Condition(versions, message, "to") is { } condition)
         {
-            value = $"{condition} ? {value} : {value} ?? {(field.IsArray || field.Type == "bytes" ? "[]" : "\"\"")}"; // there it has no way to say null
+            // the other versions cannot encode null
+            value = $"{condition} ? {value} : {value} ?? {(field.IsArray || field.Type == "bytes" ? "[]" : "\"\"")}";
         }
 
         if (field.Type == Records)
@@ -75,6 +79,6 @@ internal static class FieldCode
             : $"to.Byte({value} is null ? byte.MaxValue : (byte)1); {value}?.Write(to);";
     }
 
-    /// <summary>Whether a tagged field says anything.</summary>
+    /// <summary>Returns an expression that is true when a tagged field has a non-default value.</summary>
     public static string IsSet(Field field) => field.IsArray ? $"{field.Name} is {{ Length: > 0 }}" : $"{field.Name} != {field.Default ?? "default"}";
 }

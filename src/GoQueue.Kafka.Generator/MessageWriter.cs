@@ -4,7 +4,9 @@ using System.Text;
 
 namespace GoQueue.Kafka.Generator;
 
-/// <summary>Writes the types of one schema file: a message is a type with a property for each field, a constructor that reads it and a method that writes it.</summary>
+/// <summary>
+/// Generates the types of one schema file. Each message gets a property per field, a deserializing constructor and a serializing method.
+/// </summary>
 internal sealed class MessageWriter(Schema schema)
 {
     private readonly StringBuilder to = new();
@@ -37,10 +39,10 @@ internal sealed class MessageWriter(Schema schema)
         return to.ToString();
     }
 
-    /// <summary>Fields that have fields.</summary>
+    /// <summary>Returns all fields that declare a nested struct, recursively.</summary>
     private static IEnumerable<Field> Parts(IEnumerable<Field> fields) => fields.Where(static field => field.Fields.Count > 0).SelectMany(static field => Parts(field.Fields).Prepend(field));
 
-    /// <summary>All but its last brace.</summary>
+    /// <summary>Writes a type without its closing brace.</summary>
     private void WriteType(string declaration, string name, string comment, List<Field> fields, Message message)
     {
         WriteComment(comment);
@@ -128,7 +130,7 @@ internal sealed class MessageWriter(Schema schema)
         }
     }
 
-    /// <summary>A statement that is for some versions.</summary>
+    /// <summary>Writes a statement that runs only for the given versions.</summary>
     private void When(Range versions, Message message, string side, string statement)
     {
         if (Condition(versions, message, side) is not { } condition)
@@ -143,7 +145,7 @@ internal sealed class MessageWriter(Schema schema)
         Close();
     }
 
-    /// <summary>Null when it holds for all versions of the message.</summary>
+    /// <summary>Returns a version check, or null if the range covers all versions of the message.</summary>
     public static string? Condition(Range versions, Message message, string side)
     {
         string? first = versions.First > message.Versions.First ? $"{side}.Version >= {versions.First}" : null;

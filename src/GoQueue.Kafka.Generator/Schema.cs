@@ -2,19 +2,19 @@ using System.Collections.Generic;
 
 namespace GoQueue.Kafka.Generator;
 
-/// <summary>One schema file as it was read.</summary>
+/// <summary>A parsed schema file.</summary>
 internal sealed class Schema(string area)
 {
-    /// <summary>Last part of the namespace of its messages.</summary>
+    /// <summary>The last segment of the generated namespace.</summary>
     public string Area { get; } = area;
 
     public List<Api> Apis { get; } = [];
 
-    /// <summary>Requests, responses, and data that stand inside them as bytes.</summary>
+    /// <summary>Requests, responses, and structures embedded in their byte fields.</summary>
     public List<Message> Messages { get; } = [];
 }
 
-/// <summary>One kind of request, with the versions that are spoken.</summary>
+/// <summary>A Kafka API and its supported versions.</summary>
 internal sealed class Api(string name, int key, Range versions, int flexible, string comment)
 {
     public string Name { get; } = name;
@@ -23,19 +23,19 @@ internal sealed class Api(string name, int key, Range versions, int flexible, st
 
     public Range Versions { get; } = versions;
 
-    /// <summary>The first version with tagged fields and short lengths; -1 for none.</summary>
+    /// <summary>The first version with tagged fields and compact lengths; -1 for none.</summary>
     public int Flexible { get; } = flexible;
 
     public string Comment { get; } = comment;
 
-    /// <summary>The oldest version that clients are told.</summary>
+    /// <summary>The oldest version advertised to clients.</summary>
     public int Announced { get; set; } = versions.First;
 
-    /// <summary>It changes something for all.</summary>
+    /// <summary>Whether the API is an administrative operation that changes shared state.</summary>
     public bool IsAct { get; set; }
 }
 
-/// <summary>What has fields of its own: one direction of an API, or data that stands in others as bytes.</summary>
+/// <summary>A request, a response, or a structure embedded in a byte field.</summary>
 internal sealed class Message(string name, string comment, Range versions, bool isRequest)
 {
     public string Name { get; } = name;
@@ -49,26 +49,26 @@ internal sealed class Message(string name, string comment, Range versions, bool 
     public List<Field> Fields { get; } = [];
 }
 
-/// <summary>A line of the schema.</summary>
+/// <summary>A message field, declared by one line of the schema.</summary>
 internal sealed class Field(string name, string type)
 {
     public string Name { get; } = name;
 
-    /// <summary>One of the plain types, or the name of a struct, whose <see cref="Fields"/> stand below it.</summary>
+    /// <summary>A primitive type, or the name of a struct whose <see cref="Fields"/> are declared on the following lines.</summary>
     public string Type { get; } = type;
 
     public bool IsArray { get; set; }
 
-    /// <summary>In which it is there.</summary>
+    /// <summary>The versions that contain the field.</summary>
     public Range Versions { get; set; } = Range.All;
 
-    /// <summary>In which it may be null; null for none.</summary>
+    /// <summary>The versions in which the field is nullable; null for none.</summary>
     public Range? Nullable { get; set; }
 
-    /// <summary>Its number among the tagged fields; -1 for a plain one.</summary>
+    /// <summary>The tag number; -1 for an untagged field.</summary>
     public int Tag { get; set; } = -1;
 
-    /// <summary>As C#; null for zero or nothing.</summary>
+    /// <summary>The default value as a C# expression; null for zero or empty.</summary>
     public string? Default { get; set; }
 
     public string Comment { get; set; } = "";
@@ -76,7 +76,7 @@ internal sealed class Field(string name, string type)
     public List<Field> Fields { get; } = [];
 }
 
-/// <summary>Versions, both ends included.</summary>
+/// <summary>An inclusive range of versions.</summary>
 internal readonly struct Range(int first, int last)
 {
     public static Range All { get; } = new(0, int.MaxValue);

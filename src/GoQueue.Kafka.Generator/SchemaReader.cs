@@ -5,7 +5,7 @@ using System.Linq;
 
 namespace GoQueue.Kafka.Generator;
 
-/// <summary>Reads a schema file. Its form is described in README.md; what breaks it throws a <see cref="SchemaException"/>.</summary>
+/// <summary>Parses a schema file in the format described in README.md. Throws <see cref="SchemaException"/> on invalid input.</summary>
 internal sealed class SchemaReader(string area)
 {
     private static readonly char[] Blanks = [' '];
@@ -13,7 +13,7 @@ internal sealed class SchemaReader(string area)
     private readonly Schema schema = new(area);
     private readonly List<(int Indent, List<Field> Fields)> open = []; // structs that may get further fields
     private Api? api;
-    private string above = ""; // comment lines
+    private string above = ""; // preceding comment lines
     private int number;
 
     public Schema Read(IEnumerable<string> lines)
@@ -118,7 +118,7 @@ internal sealed class SchemaReader(string area)
 
     private static bool IsVersions(string word) => char.IsDigit(word[0]);
 
-    /// <summary><c>3</c>, <c>3+</c> or <c>3-7</c>.</summary>
+    /// <summary>Parses <c>3</c>, <c>3+</c> or <c>3-7</c>.</summary>
     private Range Versions(string word)
     {
         string[] ends = word.TrimEnd('+').Split('-');
@@ -139,6 +139,6 @@ internal sealed class SchemaReader(string area)
 
 public sealed class SchemaException(int line, string message) : Exception(message)
 {
-    /// <summary>From 1 on.</summary>
+    /// <summary>The 1-based line number.</summary>
     public int Line { get; } = line;
 }

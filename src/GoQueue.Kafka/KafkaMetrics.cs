@@ -3,7 +3,7 @@ using GoQueue.Kafka.Protocol;
 
 namespace GoQueue.Kafka;
 
-/// <summary>What Kafka clients ask. How much they write and read is counted where every interface does it.</summary>
+/// <summary>Kafka request metrics. Produced and fetched volume is counted by the metrics that all protocols share.</summary>
 internal sealed class KafkaMetrics
 {
     private readonly Counter<long> requests;

@@ -4,30 +4,29 @@ using GoQueue.Metadata.Commands;
 namespace GoQueue.Metadata;
 
 /// <summary>
-/// The port to the replicated metadata log: proposals go in, every node applies them in one order, readers look at an immutable image. One
-/// contract suite holds for every implementation (tests: MetadataLogContract).
+/// The replicated metadata log. Callers propose commands, every node applies them in the same order, and readers use an immutable image.
+/// All implementations pass the same contract tests (<c>MetadataLogContract</c>).
 /// </summary>
 /// <remarks>
-/// Guarantees: a proposal answered with an outcome is durable and stays applied, at one place of the order; a proposal answered with
-/// <see cref="ErrorCode.OutcomeUnknown"/> may turn up applied later or never; after any other error it never takes effect. Every member
-/// may be called from any thread.
+/// A proposal that returns an outcome is durable and is applied at exactly one log position. A proposal that fails with
+/// <see cref="ErrorCode.OutcomeUnknown"/> may or may not be applied later. After any other error, it never takes effect. All members are
+/// thread-safe.
 /// </remarks>
 public interface IMetadataLog : IAsyncDisposable
 {
-    /// <summary>The newest state applied here. Never changes once handed out; take it once per request.</summary>
+    /// <summary>The latest state applied on this node. The image is immutable; read this property once per request.</summary>
     MetadataImage Image { get; }
 
     /// <summary>
-    /// Decides a command. Completes once it is committed, flushed and applied here, so that <see cref="Image"/> shows it; the outcome may be
-    /// <see cref="MetadataOutcome.Refused"/> when a precondition did not hold. Codes: those of <see cref="MetadataCommand.Validate"/>,
-    /// Overloaded, DiskFull, ShuttingDown, MetadataUnavailable, OutcomeUnknown, StorageFailure.
+    /// Proposes a command. Completes once it is committed, flushed and visible in this node's <see cref="Image"/>. The outcome is
+    /// <see cref="MetadataOutcome.Refused"/> if a precondition failed. Errors: those of <see cref="MetadataCommand.Validate"/>, Overloaded,
+    /// DiskFull, ShuttingDown, MetadataUnavailable, OutcomeUnknown, StorageFailure.
     /// </summary>
-    /// <exception cref="OperationCanceledException">Only the waiting stopped; the command may still be decided.</exception>
+    /// <exception cref="OperationCanceledException">The wait was cancelled. The command may still commit.</exception>
     ValueTask<Result<MetadataOutcome>> ProposeAsync(MetadataCommand command, CancellationToken cancellationToken);
 
     /// <summary>
-    /// Completes with an image newer than <paramref name="seenVersion"/>: at once when there is one, else when it comes. Changes in quick
-    /// succession may be seen as one.
+    /// Waits for an image newer than <paramref name="seenVersion"/>, or returns immediately if one exists. Rapid changes may be coalesced.
     /// </summary>
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
     /// <exception cref="ObjectDisposedException">The log was closed before a newer image came.</exception>

@@ -30,66 +30,79 @@ public sealed record MetadataImage
     /// <summary>One more than the log position of the last command that changed something besides transactions; 0 when none did.</summary>
     public long Version { get; internal init; }
 
-    /// <summary>Null until the cluster is formed, then the same for ever.</summary>
+    /// <summary>The permanent cluster id; null until the cluster is formed.</summary>
     public string? ClusterId { get; internal init; }
 
-    /// <summary>What needs a higher <see cref="FormatLevel"/> is not written, because a node may not read it. It never falls once the cluster is formed.</summary>
+    /// <summary>
+    /// The cluster's <see cref="FormatLevel"/>. Data that needs a higher level is not written, because some node may be unable to read it.
+    /// The level never decreases after formation.
+    /// </summary>
     public byte Level { get; internal init; } = FormatLevel.Newest;
 
-    /// <summary>The first producer id that was never given out.</summary>
+    /// <summary>The next unallocated producer id.</summary>
     public ProducerId NextProducerId { get; internal init; } = new(0);
 
-    /// <summary>In ordinal order of their names. Made on first use of each image, in time linear in the number of topics; see <see cref="TopicsChangedSince"/>.</summary>
+    /// <summary>
+    /// The topics in ordinal name order. Built in linear time on first use of each image; see <see cref="TopicsChangedSince"/>.
+    /// </summary>
     public IReadOnlyList<TopicImage> Topics => Registry.InNameOrder;
 
     public int TopicCount => Registry.Count;
 
-    /// <summary>Of all topics.</summary>
+    /// <summary>The total number of partitions in all topics.</summary>
     public int PartitionCount => Registry.PartitionCount;
 
-    /// <summary>In ordinal order of their node ids.</summary>
+    /// <summary>The brokers in ordinal order of their node ids.</summary>
     public IReadOnlyList<BrokerImage> Brokers => BrokerRegistry.InOrder;
 
-    /// <summary>The newest choices that may have cost acknowledged records, oldest first; at most 1000.</summary>
+    /// <summary>The last 1000 or fewer decisions that may have lost acknowledged records, oldest first.</summary>
     public IReadOnlyList<ClusterEvent> Events => EventHistory.Newest;
 
-    /// <summary>How many of them there ever were.</summary>
+    /// <summary>The total number of events, including those no longer retained.</summary>
     public long EventCount => EventHistory.Total;
 
-    /// <summary>Bound on filling replicas that are being added, bytes per second for each broker, in and out; 0 for none.</summary>
+    /// <summary>
+    /// The replication throttle for replicas being added, in bytes per second per broker, inbound and outbound. 0 means unlimited.
+    /// </summary>
     public long ReassignmentBytesPerSecond { get; internal init; }
 
-    /// <summary>Partitions whose replicas are being exchanged, in order.</summary>
+    /// <summary>The partitions being reassigned, in sorted order.</summary>
     public IReadOnlyCollection<TopicPartition> Reassigning => Registry.Reassigning;
 
-    /// <summary>Partitions that began a reassignment since none was under way; the difference to <see cref="Reassigning"/> is done.</summary>
+    /// <summary>
+    /// The number of partition reassignments started since none was last in progress. Those not in <see cref="Reassigning"/> have finished.
+    /// </summary>
     public int ReassignmentTotal => Registry.ReassignmentTotal;
 
-    /// <summary>In ordinal order of their names. Made on first use of each image, in time linear in the number of groups; see <see cref="GroupsChangedSince"/>.</summary>
+    /// <summary>
+    /// The groups in ordinal name order. Built in linear time on first use of each image; see <see cref="GroupsChangedSince"/>.
+    /// </summary>
     public IReadOnlyList<GroupImage> Groups => GroupRegistry.InNameOrder;
 
-    /// <summary>Transactional ids and their transactions, found by either id. They change without a new version of the image.</summary>
+    /// <summary>
+    /// The transactions, indexed by transactional id and producer id. Changes to them do not increment the image version.
+    /// </summary>
     public TransactionRegistry Transactions { get; internal init; } = TransactionRegistry.Empty;
 
-    /// <summary>Settings of nodes that stand above their own configuration.</summary>
+    /// <summary>Cluster-stored settings that override the nodes' local configuration.</summary>
     public SettingRegistry Settings { get; internal init; } = SettingRegistry.Empty;
 
-    /// <summary>API keys and the rules of who may do what.</summary>
+    /// <summary>The API keys and ACLs.</summary>
     public AccessRegistry Access { get; internal init; } = AccessRegistry.Empty;
 
-    /// <summary>Those who share the cluster, each with names of its own.</summary>
+    /// <summary>The tenants, each with its own namespace.</summary>
     public TenantRegistry Tenants { get; internal init; } = TenantRegistry.Empty;
 
-    /// <summary>How much tenants, users and clients may have and do.</summary>
+    /// <summary>The quotas of tenants, users and clients.</summary>
     public QuotaRegistry Quotas { get; internal init; } = QuotaRegistry.Empty;
 
-    /// <summary>The formats of messages: subjects with their versions.</summary>
+    /// <summary>The schema registry: subjects and their versions.</summary>
     public SchemaRegistry Schemas { get; internal init; } = SchemaRegistry.Empty;
 
-    /// <summary>Topics that were deleted and can be restored. They are none of <see cref="Topics"/>, and their names are free.</summary>
+    /// <summary>Soft-deleted topics, which can be restored. They are not in <see cref="Topics"/>, and their names can be reused.</summary>
     public DeletedTopics DeletedTopics { get; internal init; } = DeletedTopics.None;
 
-    /// <summary>What the cluster works on for somebody, and what it did last; by id.</summary>
+    /// <summary>The active and recent jobs, by id.</summary>
     public ImmutableSortedDictionary<long, JobImage> Jobs { get; internal init; } = ImmutableSortedDictionary<long, JobImage>.Empty;
 
     internal TopicRegistry Registry { get; init; } = TopicRegistry.Empty;
@@ -100,7 +113,7 @@ public sealed record MetadataImage
 
     internal GroupRegistry GroupRegistry { get; init; } = GroupRegistry.Empty;
 
-    /// <summary>The topic of exactly this name; case counts.</summary>
+    /// <summary>Finds a topic by its case-sensitive name.</summary>
     public bool TryGetTopic(string name, [MaybeNullWhen(false)] out TopicImage topic) => Registry.TryGet(name, out topic);
 
     public bool TryGetTopic(TopicId id, [MaybeNullWhen(false)] out TopicImage topic) => Registry.TryGet(id, out topic);
@@ -114,12 +127,15 @@ public sealed record MetadataImage
         return isThere;
     }
 
-    /// <summary>The group of exactly this name; case counts.</summary>
+    /// <summary>Finds a group by its case-sensitive name.</summary>
     public bool TryGetGroup(string name, [MaybeNullWhen(false)] out GroupImage group) => GroupRegistry.TryGet(name, out group);
 
     public bool TryGetGroup(GroupId id, [MaybeNullWhen(false)] out GroupImage group) => GroupRegistry.TryGet(id, out group);
 
-    /// <summary>The same with a refusal that helps. Codes: InvalidGroupName (also when there is one that differs only in case), UnknownGroup.</summary>
+    /// <summary>
+    /// Finds a group or returns a descriptive error: <c>InvalidGroupName</c> (also if an existing name differs only in case) or
+    /// <c>UnknownGroup</c>.
+    /// </summary>
     public Result<GroupImage> FindGroup(string? name)
     {
         if (ValidateGroupName(name) is { } wrong)
@@ -137,7 +153,9 @@ public sealed record MetadataImage
             : new Error(ErrorCode.UnknownGroup, $"group {name} does not exist");
     }
 
-    /// <summary>Topics that count for the quota of the tenant whose they are, or of the user or client that made them, and their partitions.</summary>
+    /// <summary>
+    /// Counts the topics and partitions charged to a quota: those that the tenant owns, or that the user or client created.
+    /// </summary>
     public (int Topics, int Partitions) CountTopics(QuotaSubject holder)
     {
         (int topics, int partitions) = (0, 0);
@@ -153,19 +171,21 @@ public sealed record MetadataImage
         return (topics, partitions);
     }
 
-    /// <summary>Whether the transaction counts for that quota. Those of the brokers count for nobody's.</summary>
+    /// <summary>
+    /// Returns true if the transaction is charged to the given quota. The brokers' internal transactions are never charged.
+    /// </summary>
     public bool IsHeldBy(QuotaSubject holder, TransactionImage transaction) => !TransactionName.IsOwn(transaction.Name) && IsHeldBy(holder, transaction.Name, transaction.Creator);
 
     private bool IsHeldBy(QuotaSubject holder, string name, Creator creator) =>
         holder.Name == (holder.Kind == QuotaKind.Tenant ? Tenants.OwnerOf(name) : holder.Kind == QuotaKind.User ? creator.User : creator.Client);
 
-    /// <summary>Null when a topic may have the name, with the tenant before it that owns it.</summary>
+    /// <summary>Validates a topic name, including its tenant prefix. Returns null if it is valid.</summary>
     public Error? ValidateTopicName(string? name) => name is not null && Tenants.OwnerOf(name) != TenantName.Default ? TopicName.ValidateQualified(name) : TopicName.Validate(name);
 
-    /// <summary>The same for what a consumer reads, names and patterns (<see cref="TopicPattern"/>).</summary>
+    /// <summary>Validates a topic name or pattern in a subscription (<see cref="TopicPattern"/>). Returns null if it is valid.</summary>
     public Error? ValidateTopicPattern(string? text) => ValidateTopicName(text?.Replace('*', '-')) is null ? null : ValidateTopicName(text);
 
-    /// <summary>The same for groups.</summary>
+    /// <summary>Validates a group name, including its tenant prefix. Returns null if it is valid.</summary>
     public Error? ValidateGroupName(string? name) => name is not null && Tenants.OwnerOf(name) != TenantName.Default ? GroupName.ValidateQualified(name) : GroupName.Validate(name);
 
     /// <summary>Groups that changed in any way after the image of that version, oldest change first.</summary>
@@ -177,13 +197,19 @@ public sealed record MetadataImage
     /// <summary>Topics that changed in any way after the image of that version, leaders and ISRs included; oldest change first.</summary>
     public IEnumerable<TopicImage> TopicsChangedSince(long version) => Registry.ChangedSince(version);
 
-    /// <summary>Topics deleted after the image of that version, as far as remembered (<see cref="IsDeleted"/>); some can be restored still.</summary>
+    /// <summary>
+    /// Returns the topics deleted after the given image version, including soft-deleted ones, as far as they are remembered
+    /// (<see cref="IsDeleted"/>).
+    /// </summary>
     public IEnumerable<TopicId> TopicsDeletedSince(long version) =>
         Registry.DeletedSince(version).Concat(DeletedTopics.Count == 0 ? [] : DeletedTopics.All.Where(topic => topic.Version > version).Select(static topic => topic.Topic.Id));
 
-    /// <summary>True when the id belongs to a topic that was deleted, be it that it can be restored still. False says nothing; only the last 10,000 that went for good are remembered.</summary>
+    /// <summary>
+    /// Returns true if the topic is soft-deleted or permanently deleted. False is inconclusive, because only the last 10,000 permanent
+    /// deletions are remembered.
+    /// </summary>
     public bool IsDeleted(TopicId id) => IsRemoved(id) || DeletedTopics.Contains(id);
 
-    /// <summary>The same for good: what is left of it on disk may go.</summary>
+    /// <summary>Returns true if the topic is permanently deleted, so that its files may be removed.</summary>
     public bool IsRemoved(TopicId id) => Registry.IsDeleted(id);
 }

@@ -13,8 +13,8 @@ using GoQueue.Metadata.Transactions;
 namespace GoQueue.Metadata;
 
 /// <summary>
-/// What a decided command did. The same on every node that applies it. A closed set: one case per command, and the refusal, after which
-/// nothing changed.
+/// The result of applying a committed command, identical on every node. A closed hierarchy with one case per command, plus a rejection,
+/// which changes nothing.
 /// </summary>
 public abstract record MetadataOutcome
 {
@@ -27,7 +27,7 @@ public abstract record MetadataOutcome
 
     public bool IsRefused => Error is not null;
 
-    /// <summary>A precondition did not hold when the command's turn came.</summary>
+    /// <summary>A precondition failed when the command was applied.</summary>
     public sealed record Refused(Error Reason) : MetadataOutcome
     {
         public override Error? Error => Reason;
@@ -37,80 +37,80 @@ public abstract record MetadataOutcome
 
     public sealed record TopicAltered(TopicImage Topic) : MetadataOutcome;
 
-    /// <param name="Topic">As it was.</param>
+    /// <param name="Topic">The topic before deletion.</param>
     public sealed record TopicDeleted(TopicImage Topic) : MetadataOutcome;
 
-    /// <param name="Topic">With the name that it has now.</param>
+    /// <param name="Topic">The topic under its restored name.</param>
     public sealed record TopicRestored(TopicImage Topic) : MetadataOutcome;
 
     public sealed record MissedMarkersForgotten : MetadataOutcome;
 
-    /// <summary>The ids <c>[First, First + Count)</c> belong to the proposer for ever.</summary>
+    /// <summary>The ids <c>[First, First + Count)</c> are permanently allocated to the proposer.</summary>
     public sealed record ProducerIdsAllocated(ProducerId First, int Count) : MetadataOutcome;
 
     public sealed record ClusterFormed(string ClusterId) : MetadataOutcome;
 
-    /// <param name="Broker">With the new broker epoch.</param>
-    /// <param name="RemovedFrom">Partitions in whose ISR or ELR it lost its place (L3).</param>
+    /// <param name="Broker">The broker with its new epoch.</param>
+    /// <param name="RemovedFrom">The number of partitions from whose ISR or ELR the broker was removed (L3).</param>
     public sealed record BrokerRegistered(BrokerImage Broker, int RemovedFrom) : MetadataOutcome;
 
     public sealed record BrokerAltered(BrokerImage Broker) : MetadataOutcome;
 
     public sealed record BrokerUnregistered(BrokerImage Broker) : MetadataOutcome;
 
-    /// <param name="Applied">Changes that took effect.</param>
-    /// <param name="Refusals">Those that did not, and why; in order.</param>
+    /// <param name="Applied">The number of changes that took effect.</param>
+    /// <param name="Refusals">The rejected changes with their errors, in order.</param>
     public sealed record PartitionsAltered(int Applied, IReadOnlyList<PartitionRefusal> Refusals) : MetadataOutcome;
 
-    /// <param name="Partition">As it is now.</param>
+    /// <param name="Partition">The updated partition.</param>
     public sealed record InSyncAltered(PartitionImage Partition) : MetadataOutcome;
 
-    /// <param name="Topic">With the new partitions.</param>
+    /// <param name="Topic">The topic with its new partitions.</param>
     public sealed record PartitionsAdded(TopicImage Topic) : MetadataOutcome;
 
-    /// <param name="Topic">With the end in the partitions that waited for it.</param>
+    /// <param name="Topic">The topic, with the end offset set in the partitions that were waiting for it.</param>
     public sealed record SplitEnded(TopicImage Topic) : MetadataOutcome;
 
-    /// <param name="Event">With the range as it is now.</param>
+    /// <param name="Event">The event with its updated range.</param>
     public sealed record LossRecorded(ClusterEvent Event) : MetadataOutcome;
 
-    /// <param name="Level">What the cluster has now.</param>
+    /// <param name="Level">The cluster's resulting format level.</param>
     public sealed record LevelRaised(byte Level) : MetadataOutcome;
 
     public sealed record ReassignmentRateSet(long BytesPerSecond) : MetadataOutcome;
 
-    /// <param name="Group">As it is now.</param>
+    /// <param name="Group">The updated group.</param>
     public sealed record GroupChanged(GroupImage Group) : MetadataOutcome;
 
-    /// <param name="Group">As it was.</param>
+    /// <param name="Group">The group before deletion.</param>
     public sealed record GroupDeleted(GroupImage Group) : MetadataOutcome;
 
-    /// <param name="Settings">All of them, as they are now.</param>
+    /// <param name="Settings">All settings after the change.</param>
     public sealed record SettingsAltered(SettingRegistry Settings) : MetadataOutcome;
 
-    /// <param name="Access">Keys and rules as they are now.</param>
+    /// <param name="Access">All keys and ACLs after the change.</param>
     public sealed record AccessAltered(AccessRegistry Access) : MetadataOutcome;
 
-    /// <param name="Tenants">All of them, as they are now.</param>
+    /// <param name="Tenants">All tenants after the change.</param>
     public sealed record TenantsAltered(TenantRegistry Tenants) : MetadataOutcome;
 
-    /// <param name="Quotas">All of them, as they are now.</param>
+    /// <param name="Quotas">All quotas after the change.</param>
     public sealed record QuotasAltered(QuotaRegistry Quotas) : MetadataOutcome;
 
-    /// <param name="Results">Of each change, in order: the transaction as it is after it, or why it did not take effect.</param>
+    /// <param name="Results">For each change, in order, the updated transaction or the error.</param>
     public sealed record TransactionsAltered(IReadOnlyList<Result<TransactionImage>> Results) : MetadataOutcome;
 
-    /// <param name="Version">The new one, or the one that the schema was already.</param>
+    /// <param name="Version">The new version, or the existing one if the schema was already registered.</param>
     public sealed record SchemaRegistered(SubjectVersion Version) : MetadataOutcome;
 
-    /// <param name="Versions">Those that were deleted by this, rising.</param>
+    /// <param name="Versions">The versions that this command deleted, in ascending order.</param>
     public sealed record SchemasDeleted(IReadOnlyList<int> Versions) : MetadataOutcome;
 
     public sealed record SchemaSettingSet : MetadataOutcome;
 
-    /// <param name="Job">As it is now.</param>
+    /// <param name="Job">The updated job.</param>
     public sealed record JobAltered(JobImage Job) : MetadataOutcome;
 }
 
-/// <summary>One change of many that did not take effect.</summary>
+/// <summary>A rejected change from a batch of partition changes.</summary>
 public readonly record struct PartitionRefusal(TopicPartition Partition, Error Reason);

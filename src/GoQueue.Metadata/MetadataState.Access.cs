@@ -4,7 +4,7 @@ using GoQueue.Metadata.Commands;
 
 namespace GoQueue.Metadata;
 
-/// <summary>API keys, and the rules of who may do what.</summary>
+/// <summary>Applies API key and ACL commands.</summary>
 public sealed partial class MetadataState
 {
     private MetadataOutcome AlterAccess(AlterAccessCommand command, long version)

@@ -6,7 +6,9 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Metadata;
 
-/// <summary>Brokers come, change and go; L3 is here, because nothing may come between a registration and what it costs.</summary>
+/// <summary>
+/// Applies broker commands. L3 is enforced here because a registration and the resulting ISR and ELR removals must be atomic.
+/// </summary>
 public sealed partial class MetadataState
 {
     private MetadataOutcome RegisterBroker(RegisterBrokerCommand command, long version)
@@ -95,8 +97,11 @@ public sealed partial class MetadataState
         return new MetadataOutcome.BrokerUnregistered(before);
     }
 
-    /// <summary>What a broker that starts may keep of its places. Linear in its partitions.</summary>
-    /// <returns>Partitions in which it lost a place in ISR or ELR.</returns>
+    /// <summary>
+    /// Removes a restarted broker's leaderships, and its ISR and ELR memberships where it may have lost records. Takes linear time in its
+    /// partitions.
+    /// </summary>
+    /// <returns>The number of partitions from whose ISR or ELR the broker was removed.</returns>
     private int TakeBack(NodeId node, Return how, BrokerEpoch before, long version)
     {
         TopicRegistry registry = Image.Registry;
@@ -134,8 +139,8 @@ public sealed partial class MetadataState
     }
 
     /// <summary>
-    /// A broker counts a record towards the high watermark only when it is on its disk, in topics that flush: an unclean stop takes nothing committed
-    /// from it. That holds if the topic flushed for the whole life of the stopped process (docs/adr/0009).
+    /// Returns true if the topic was in flush mode for the whole lifetime of the stopped process. In that mode a record counts towards the
+    /// high watermark only after fsync, so an unclean shutdown loses no committed record (docs/adr/0009).
     /// </summary>
     private static bool WasFlushedBy(TopicImage topic, BrokerEpoch registered) => topic.FlushedSince >= 0 && topic.FlushedSince < Math.Max(registered.Value, 1);
 
@@ -144,7 +149,7 @@ public sealed partial class MetadataState
     private static MetadataOutcome.Refused StaleBroker(BrokerImage broker, BrokerEpoch seen) =>
         Refused(ErrorCode.StaleBrokerEpoch, $"broker {broker.Node} is registered with epoch {broker.Epoch}, the change was for {seen}");
 
-    /// <summary>How a broker comes back.</summary>
+    /// <summary>The circumstances of a broker's restart.</summary>
     private enum Return
     {
         AfterCleanStop,

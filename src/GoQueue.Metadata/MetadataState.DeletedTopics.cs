@@ -6,7 +6,7 @@ using GoQueue.Metadata.Transactions;
 
 namespace GoQueue.Metadata;
 
-/// <summary>Topics are deleted, come back, or go for good (docs/adr/0044).</summary>
+/// <summary>Applies soft deletion, restoration and permanent deletion of topics (docs/adr/0044).</summary>
 public sealed partial class MetadataState
 {
     private MetadataOutcome DeleteTopic(DeleteTopicCommand command, long version)
@@ -49,7 +49,7 @@ public sealed partial class MetadataState
             return new MetadataOutcome.Refused(refusal);
         }
 
-        // Partitions that were to be told of an end when the topic was deleted may have been passed over.
+        // Transactions that are still ending may have skipped the markers for this topic while it was deleted.
         IEnumerable<MissedMarker> passed = Image.Transactions.Open.Where(static transaction => transaction.IsEnding).SelectMany(transaction => MissedMarker.Of(transaction, id => id == command.Id));
         TopicImage topic = WithLeaders(deleted.Topic, version).Renamed(command.Name, version);
         Image = Image with { Version = version, Registry = Image.Registry.Add(topic), DeletedTopics = Image.DeletedTopics.Restored(deleted, command.At, passed) };
@@ -76,14 +76,14 @@ public sealed partial class MetadataState
         }
     }
 
-    /// <summary>For good: what nodes have of it may go.</summary>
+    /// <summary>Permanently deletes a topic, which allows nodes to remove its data.</summary>
     private void Forget(TopicId id, long version) => Image = Image with { Registry = Image.Registry.Forget(id, version), DeletedTopics = Image.DeletedTopics.Without(id) };
 
-    /// <summary>Nobody leads what is closed, and who is in sync stays so, because nothing is written.</summary>
+    /// <summary>Removes the leaders of a closed topic. The ISRs are preserved, because nothing is written.</summary>
     private static TopicImage WithoutLeaders(TopicImage topic, long version) =>
         topic.With([.. topic.Partitions.Select(partition => PartitionRules.Next(partition, null, partition.InSync, null, NodeList.Empty, ElectionKind.Clean, topic.Settings.MinInSyncReplicas))], version);
 
-    /// <summary>The first in sync that may lead does; where none is there, the controller finds one later.</summary>
+    /// <summary>Elects the first in-sync replica that may lead. If a partition has none, the controller elects a leader later.</summary>
     private TopicImage WithLeaders(TopicImage topic, long version)
     {
         List<PartitionImage> led = [];
@@ -100,7 +100,8 @@ public sealed partial class MetadataState
     }
 
     /// <summary>
-    /// A broker came back. It has what it had of deleted topics, unless its disk is another one, or it crashed without having closed them: its process was there already when they were deleted.
+    /// Updates the ISRs of soft-deleted topics when a broker restarts. Its data is intact unless its disk changed, or the process that
+    /// crashed was already running at the deletion and may not have closed the logs.
     /// </summary>
     private void TakeBackDeleted(NodeId node, Return how, BrokerEpoch before, long version)
     {
@@ -117,7 +118,9 @@ public sealed partial class MetadataState
         }
     }
 
-    /// <summary>A broker leaves for good and takes its replicas along. A deleted topic of which it had the only ones goes, too.</summary>
+    /// <summary>
+    /// Removes an unregistered broker's replicas from soft-deleted topics. A topic that depended on them alone is permanently deleted.
+    /// </summary>
     private void LeaveDeleted(NodeId node, long version)
     {
         foreach (DeletedTopic deleted in Image.DeletedTopics.All.Where(deleted => deleted.Topic.Hosts.Contains(node)))
@@ -140,7 +143,7 @@ public sealed partial class MetadataState
         }
     }
 
-    /// <summary>With the tenant goes what was its own.</summary>
+    /// <summary>Permanently deletes the soft-deleted topics of a tenant that is being deleted.</summary>
     private void ForgetDeletedOf(string tenant, long version)
     {
         foreach (DeletedTopic deleted in Image.DeletedTopics.All.Where(deleted => Image.Tenants.OwnerOf(deleted.Name) == tenant))

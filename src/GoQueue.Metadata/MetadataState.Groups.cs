@@ -5,7 +5,7 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Metadata;
 
-/// <summary>Consumer groups come, change and go.</summary>
+/// <summary>Applies consumer group commands.</summary>
 public sealed partial class MetadataState
 {
     private MetadataOutcome CreateGroup(CreateGroupCommand command, long version)

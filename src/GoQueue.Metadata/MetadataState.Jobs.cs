@@ -4,7 +4,7 @@ using GoQueue.Metadata.Jobs;
 
 namespace GoQueue.Metadata;
 
-/// <summary>Jobs of the cluster.</summary>
+/// <summary>Applies job commands.</summary>
 public sealed partial class MetadataState
 {
     private MetadataOutcome AlterJob(AlterJobCommand command, long version)

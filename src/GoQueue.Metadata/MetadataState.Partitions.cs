@@ -6,7 +6,7 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Metadata;
 
-/// <summary>Leaders, ISRs and replicas change.</summary>
+/// <summary>Applies changes to leaders, ISRs and replicas.</summary>
 public sealed partial class MetadataState
 {
     private MetadataOutcome.PartitionsAltered AlterPartitions(AlterPartitionsCommand command, long version)
@@ -59,7 +59,10 @@ public sealed partial class MetadataState
         return after;
     }
 
-    /// <summary>Why a change cannot be made, or null. Everything that <see cref="PartitionRules"/> would call a bug is refused here first.</summary>
+    /// <summary>
+    /// Returns null if the change is allowed, or else the error. Rejects everything that would violate an invariant in
+    /// <see cref="PartitionRules"/>.
+    /// </summary>
     private Error? Refuse(TopicImage topic, PartitionChange change)
     {
         if (Find(topic, change.Partition, change.Expected).TryGet(out PartitionImage? before, out Error error) == false)
@@ -124,7 +127,9 @@ public sealed partial class MetadataState
             : new Error(ErrorCode.PreconditionFailed, $"broker {leader} is not available to lead partition {change.Partition}");
     }
 
-    /// <summary>The event alone changes. One that is not kept any more was too long ago; nothing is made up for it.</summary>
+    /// <summary>
+    /// Updates only the election event. If the event is no longer retained, the report is rejected and no event is created.
+    /// </summary>
     private MetadataOutcome ReportLoss(ReportLossCommand command, long version)
     {
         EventHistory? history = Image.EventHistory.WithLoss(command.Partition, command.LeaderEpoch, command.Range, out ClusterEvent? amended);
@@ -168,7 +173,8 @@ public sealed partial class MetadataState
 
         NodeList inSync = before.Replicas.Where(node => command.Members.Any(member => member.Node == node));
 
-        // The same set raises the partition epoch too: a leader that does not know what became of an earlier proposal voids it that way.
+        // An unchanged ISR also increments the partition epoch. A leader uses this to invalidate an earlier proposal whose outcome is
+        // unknown.
         PartitionImage after = PartitionRules.Next(before, before.Leader, inSync, null, NodeList.Empty, ElectionKind.Clean, topic.Settings.MinInSyncReplicas);
         Image = Image with { Version = version, Registry = Image.Registry.Replace(topic.With([after], version), [after]) };
         return new MetadataOutcome.InSyncAltered(after);

@@ -4,7 +4,7 @@ using GoQueue.Metadata.Schemas;
 
 namespace GoQueue.Metadata;
 
-/// <summary>Schemas are registered and deleted, and how they may change is set.</summary>
+/// <summary>Applies schema registrations, deletions and settings.</summary>
 public sealed partial class MetadataState
 {
     private MetadataOutcome RegisterSchema(RegisterSchemaCommand command, long version)

@@ -4,7 +4,7 @@ using GoQueue.Metadata.Settings;
 
 namespace GoQueue.Metadata;
 
-/// <summary>Settings that the cluster keeps for its nodes.</summary>
+/// <summary>Applies changes to the node settings stored in the cluster.</summary>
 public sealed partial class MetadataState
 {
     private MetadataOutcome AlterSettings(AlterSettingsCommand command, long version)

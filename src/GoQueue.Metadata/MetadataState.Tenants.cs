@@ -6,7 +6,7 @@ using GoQueue.Metadata.Transactions;
 
 namespace GoQueue.Metadata;
 
-/// <summary>Tenants come and go.</summary>
+/// <summary>Applies tenant and quota commands.</summary>
 public sealed partial class MetadataState
 {
     /// <summary>False when applying the log, because a command does not record whether a broker or a client requested it.</summary>
@@ -39,7 +39,7 @@ public sealed partial class MetadataState
             return Refused(ErrorCode.PreconditionFailed, $"the cluster has reached the limit of {TenantRegistry.MaxCount} tenants");
         }
 
-        // Subjects and transactional ids may have a slash of their own.
+        // Existing subject names and transactional ids may already contain a slash.
         if (FindOwned(command.Name) is { } taken)
         {
             return Refused(ErrorCode.PreconditionFailed,
@@ -85,7 +85,10 @@ public sealed partial class MetadataState
         return new MetadataOutcome.QuotasAltered(quotas);
     }
 
-    /// <summary>When somebody for whom the topic counts would have more than his quota says. A quota below what there is takes nothing away.</summary>
+    /// <summary>
+    /// Returns an error if the new topics or partitions would exceed a tenant, user or client quota. A quota below current usage removes
+    /// nothing.
+    /// </summary>
     private Error? RefuseTopics(string topic, Creator creator, int topics, int partitions)
     {
         if (Image.Quotas.Count == 0 || (DeadLetterTopic.IsOne(topic) && !LimitsDeadLetterTopics))
@@ -112,7 +115,8 @@ public sealed partial class MetadataState
     }
 
     /// <summary>
-    /// When somebody for whom the transaction counts has as many open ones as he may. Those that go on without being asked count, too; those of the brokers, which move dead letters, do not.
+    /// Returns an error if the change would exceed a quota on open transactions. Implicitly continued transactions count; the brokers'
+    /// internal dead-letter transactions do not.
     /// </summary>
     private Error? RefuseTransaction(TransactionChange change, TransactionRules rules)
     {
@@ -136,7 +140,10 @@ public sealed partial class MetadataState
     private static Error? Refuse(QuotaSubject holder, Quota quota, QuotaResource resource, int used, int more) =>
         quota.LimitOf(resource) is > 0 and long limit && used + more > limit ? Quota.Exceeded(holder, resource, limit, used) : null;
 
-    /// <summary>Something that is named as a thing of the tenant, or a key for it. Transactional ids without a transaction do not count: they vanish when they are not used.</summary>
+    /// <summary>
+    /// Describes a resource in the tenant's namespace or an API key of the tenant; null if there is none. Transactional ids without an open
+    /// transaction are ignored, because they expire.
+    /// </summary>
     private string? FindOwned(string tenant)
     {
         string prefix = TenantName.PrefixOf(tenant);
@@ -148,6 +155,8 @@ public sealed partial class MetadataState
             : null;
     }
 
-    /// <summary>A name in a tenant that there is not is none: its slash is a character like others then.</summary>
+    /// <summary>
+    /// Returns the name's validation error if its prefix is not an existing tenant. The slash is then an ordinary character.
+    /// </summary>
     private Error? RefuseTenantOf(string name, Error? fault) => TenantName.Of(name) is { } tenant && !Image.Tenants.Contains(tenant) ? fault : null;
 }

@@ -4,7 +4,7 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Metadata;
 
-/// <summary>Topics come, change and go.</summary>
+/// <summary>Applies topic commands.</summary>
 public sealed partial class MetadataState
 {
     private MetadataOutcome CreateTopic(CreateTopicCommand command, long version)
@@ -100,7 +100,7 @@ public sealed partial class MetadataState
 
         for (int i = count; i < layout.Length && !command.AddedAt.IsNone; i++)
         {
-            // Ranges are only ever cut, so each new one lies in that of one partition there was.
+            // Ranges are only ever split, so each new range lies within one existing partition's range.
             uint first = layout[i].Keys.First;
             PartitionImage parent = before.Partitions.First(partition => partition.Keys.Contains(first));
             layout[i] = layout[i] with { Origin = new PartitionOrigin(parent.Index, command.AddedAt, Offset.None) };
@@ -140,8 +140,8 @@ public sealed partial class MetadataState
     }
 
     /// <summary>
-    /// Partitions with fewer replicas than must be in sync could never commit anything. Nodes are checked once there are brokers: data of version 1
-    /// names nodes before they register.
+    /// Rejects partitions with fewer replicas than the minimum ISR size, which could never commit. Unknown nodes are rejected only once a
+    /// broker is registered, because version 1 data names nodes before they register.
     /// </summary>
     private Error? RefusePlacement(IReadOnlyList<PartitionImage> partitions, TopicSettings settings)
     {

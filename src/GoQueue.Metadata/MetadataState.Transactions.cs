@@ -4,10 +4,13 @@ using GoQueue.Metadata.Transactions;
 
 namespace GoQueue.Metadata;
 
-/// <summary>Transactions begin, take part in partitions and end.</summary>
+/// <summary>Applies transaction commands.</summary>
 public sealed partial class MetadataState
 {
-    /// <summary>The image keeps its version: thousands of transactions a second are nothing that all who follow topics, brokers and groups have to look at.</summary>
+    /// <summary>
+    /// Leaves the image version unchanged, so that thousands of transactions per second do not wake every watcher of topics, brokers and
+    /// groups.
+    /// </summary>
     private MetadataOutcome.TransactionsAltered AlterTransactions(AlterTransactionsCommand command, long version)
     {
         TransactionRules rules = new(Image.Transactions, Image.NextProducerId, command.At, version, Image.DeletedTopics);

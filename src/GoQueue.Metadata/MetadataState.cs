@@ -8,12 +8,15 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Metadata;
 
 /// <summary>
-/// The fold over the metadata log: the same commands in the same order give the same image on every node. <see cref="Apply"/> is the only
-/// writer; it looks at nothing but the image and the command, and a command that does not fit yields <see cref="MetadataOutcome.Refused"/>
-/// and changes nothing. The rules, bounds of settings included, belong to the format: they may be widened, and narrowed only for a new version
-/// of the command, because old logs are applied again.
+/// The metadata state machine: the same commands in the same order produce the same image on every node. <see cref="Apply"/> is the only
+/// writer and depends only on the image and the command. An invalid command yields <see cref="MetadataOutcome.Refused"/> and changes
+/// nothing. Old logs are replayed, so the validation rules and setting bounds are part of the format. They may be relaxed, but may be
+/// tightened only for a new command version.
 /// </summary>
-/// <remarks>One thread at a time; the images may be read from anywhere. A command costs time logarithmic in the number of topics, and linear in the partitions it changes.</remarks>
+/// <remarks>
+/// Not thread-safe, but images may be read from any thread. A command takes time logarithmic in the number of topics and linear in the
+/// partitions that it changes.
+/// </remarks>
 public sealed partial class MetadataState
 {
     public MetadataState()
@@ -25,7 +28,7 @@ public sealed partial class MetadataState
 
     public MetadataImage Image { get; private set; }
 
-    /// <summary>CRC-32C of the canonical snapshot: two nodes that applied the same log have the same.</summary>
+    /// <summary>CRC-32C of the canonical snapshot. It is equal on nodes that applied the same log.</summary>
     public uint Digest
     {
         get
@@ -36,7 +39,9 @@ public sealed partial class MetadataState
         }
     }
 
-    /// <summary>Applies the command that stands at <paramref name="position"/> of the log, 0 or more and rising from call to call.</summary>
+    /// <summary>
+    /// Applies the command at the given log <paramref name="position"/>, which must be non-negative and increase with each call.
+    /// </summary>
     public MetadataOutcome Apply(MetadataCommand command, long position)
     {
         long version = position + 1;
@@ -54,7 +59,8 @@ public sealed partial class MetadataState
 
         if (Image.Level < FormatLevel.Newest && CommandLevel.Of(command) is var needed && needed > Image.Level && command is not RaiseLevelCommand)
         {
-            Image = Image with { Level = needed }; // programs between two releases wrote it without a word, so every node reads it
+            // Builds between releases wrote such commands without raising the level, so every node can read them.
+            Image = Image with { Level = needed };
         }
 
         return command switch
@@ -92,21 +98,21 @@ public sealed partial class MetadataState
         };
     }
 
-    /// <summary>What a command would do to an image, which stays as it is.</summary>
+    /// <summary>Returns the outcome that a command would have, without changing the image.</summary>
     public static MetadataOutcome Preview(MetadataImage image, MetadataCommand command) => new MetadataState(image).Apply(command, image.Version);
 
-    /// <summary>A state of its own that begins with an image, to see what several commands would do to it.</summary>
+    /// <summary>Creates an independent state from an image, for a dry run of several commands.</summary>
     public static MetadataState CopyOf(MetadataImage image) => new(image);
 
     /// <summary>Writes the state in its canonical form (docs/internals/metadata-snapshot.md): equal states give equal bytes.</summary>
     public void WriteSnapshot(IBufferWriter<byte> destination) => WriteImage(Image, destination);
 
-    /// <summary>The same of an image taken earlier; needs no state, so that it can be written while later commands are applied.</summary>
+    /// <summary>Writes the snapshot of an image. It needs no state, so it can run while later commands are applied.</summary>
     public static void WriteImage(MetadataImage image, IBufferWriter<byte> destination) => MetadataSnapshotCodec.Write(image, destination);
 
     /// <summary>
-    /// Reads what <see cref="WriteSnapshot"/> wrote. Codes: <see cref="ErrorCode.CorruptLog"/> for damage,
-    /// <see cref="ErrorCode.UnsupportedBatchVersion"/> for a snapshot of a newer program.
+    /// Reads what <see cref="WriteSnapshot"/> wrote. Errors: <see cref="ErrorCode.CorruptLog"/> for corruption,
+    /// <see cref="ErrorCode.UnsupportedBatchVersion"/> for a newer format.
     /// </summary>
     public static Result<MetadataState> ReadSnapshot(ReadOnlySpan<byte> snapshot) =>
         MetadataSnapshotCodec.Read(snapshot).TryGet(out MetadataImage? image, out Error error) ? new MetadataState(image) : error;
@@ -133,12 +139,14 @@ public sealed partial class MetadataState
         return new MetadataOutcome.ProducerIdsAllocated(first, command.Count);
     }
 
-    /// <summary>Set once. The same id again is fine and changes nothing: a node that does not know whether its first try was decided asks again.</summary>
+    /// <summary>
+    /// Sets the cluster id once. Idempotent for the same id, because a node retries if the outcome of its first attempt is unknown.
+    /// </summary>
     private MetadataOutcome FormCluster(FormClusterCommand command, long version)
     {
         if (Image.ClusterId is null)
         {
-            // Nothing was written before, other than in tests.
+            // This is the first command, except in tests.
             Image = Image with { Version = version, ClusterId = command.ClusterId, Level = Image.Version == 0 ? command.Level : Image.Level };
         }
 

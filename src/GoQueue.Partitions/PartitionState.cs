@@ -14,27 +14,28 @@ using GoQueue.Partitions.Transactions;
 namespace GoQueue.Partitions;
 
 /// <summary>
-/// The fold over one partition's log: parts, each of which every replica computes from the same batches. Two doors: <see cref="Decide"/> and what the parts
-/// show are read, <see cref="Apply"/> is the only writer and takes what the log holds, whatever it is.
+/// The state that every replica derives from a partition's log, divided into parts. <see cref="Decide"/> and the parts' accessors only
+/// read. <see cref="Apply"/> is the only writer and accepts whatever the log contains.
 /// </summary>
 /// <remarks>
-/// <para>Owned by the partition's loop: one thread at a time, no clock, no tasks. A batch of a known producer allocates nothing.</para>
-/// <para>A follower and a replay apply batch after batch. A leader writes groups, and judges each batch by those before it in its group, so the producers and the message ids run
-/// ahead of the log: decide, stamp, <see cref="ApplyAhead"/> the next, ... then append all. When the append fails, <see cref="RollbackTo"/> takes the group back; when
-/// it succeeded, <see cref="ApplyAppended"/> does the rest, in the order of the log. A duplicate may therefore name offsets that are not flushed yet; its
-/// answer must wait for them like the first attempt's.</para>
-/// <para>Both ways end in the same state. Producers and message ids are changed by data batches, in the order of the log both times, and by marks; a mark is appended in a group
-/// of its own, so no batch runs ahead of it. All other parts are changed after the append only, and read nothing of those.</para>
+/// <para>Owned by the partition loop: not thread-safe, with no clock and no tasks. A batch from a known producer allocates nothing.</para>
+/// <para>Followers and replay apply one batch at a time. A leader writes groups and checks each batch against earlier ones in its group, so
+/// it updates producers and message ids before the append. For each batch it decides, stamps and calls <see cref="ApplyAhead"/>; then it
+/// appends the group. On failure, <see cref="RollbackTo"/> undoes the group. On success, <see cref="ApplyAppended"/> applies the rest in
+/// log order. A duplicate may therefore refer to unflushed offsets, and its response must wait for them as the original's does.</para>
+/// <para>Both paths give the same state. Producers and message ids change only through data batches, in log order on both paths, and
+/// through marks. A mark is appended in its own group, so no batch is applied ahead of it. All other parts change only after the append and
+/// do not read those two.</para>
 /// </remarks>
 public sealed class PartitionState
 {
     /// <summary>
-    /// Producers remembered per partition, about 200 bytes each. Beyond it new producers are refused as overloaded until idle ones expire:
-    /// forgetting a live one instead would let its retries be written twice.
+    /// Maximum producers per partition, about 200 bytes each. Further producers get Overloaded until idle ones expire. Evicting a live
+    /// producer instead would let its retries be written twice.
     /// </summary>
     public const int DefaultMaxProducers = 200_000;
 
-    /// <summary>So many state records are worth a snapshot in the log, where it is compacted.</summary>
+    /// <summary>The number of state records after which a compacted log gets a snapshot record.</summary>
     private const int RecordsPerSnapshot = 1000;
 
     private const int CursorsAt = 1;
@@ -42,11 +43,11 @@ public sealed class PartitionState
 
     private readonly ProducerPart producers;
     private readonly IStatePart[] parts; // the producers first
-    private readonly Offset[] foldedTo; // of each part: batches before are in it already
-    private readonly bool[] isRead; // of each part: its section was in the snapshot
+    private readonly Offset[] foldedTo; // per part: batches below this offset are already applied
+    private readonly bool[] isRead; // per part: whether the snapshot had its section
     private readonly List<StateSnapshot.Section> unknownSections = [];
-    private Offset unknownFrom = Offset.None; // the first state record that no part takes
-    private int recordsSinceSnapshot; // not folded: for the leader's decision
+    private Offset unknownFrom = Offset.None; // the first state record of an unknown type
+    private int recordsSinceSnapshot; // not replicated state; used only by the leader
 
     public PartitionState(int maxProducers = DefaultMaxProducers)
     {
@@ -60,25 +61,25 @@ public sealed class PartitionState
     /// <summary>Producers remembered now.</summary>
     public int ProducerCount => producers.Count;
 
-    /// <summary>Where consumer groups stand. Another one after a snapshot in the log: not to be kept.</summary>
+    /// <summary>The consumer group cursors. Do not cache: a snapshot record replaces the instance.</summary>
     public CursorPart Cursors => (CursorPart)parts[CursorsAt];
 
-    /// <summary>Messages that are delivered later. Not to be kept either.</summary>
+    /// <summary>The delayed messages. Do not cache: a snapshot record replaces the instance.</summary>
     public SchedulePart Schedule => (SchedulePart)parts[2];
 
-    /// <summary>Transactions that are open here or were aborted. Not to be kept either.</summary>
+    /// <summary>The open and aborted transactions. Do not cache: a snapshot record replaces the instance.</summary>
     public TransactionPart Transactions => (TransactionPart)parts[TransactionsAt];
 
-    /// <summary>Ids of messages, by which repeats are recognised.</summary>
+    /// <summary>The message ids used for deduplication.</summary>
     public MessageIdPart MessageIds { get; } = new();
 
-    /// <summary>Where the messages of each priority are. Not to be kept either; may be read by any thread.</summary>
+    /// <summary>The priority index, readable from any thread. Do not cache: a snapshot record replaces the instance.</summary>
     public LanePart Lanes => (LanePart)parts[5];
 
-    /// <summary>What parts keep for long, by the number of their section: the caller writes what they seal into files.</summary>
+    /// <summary>The parts' long-lived entries by section number. The caller writes their seals to files.</summary>
     public IEnumerable<(short Part, PendingSeals Entries)> Pending => parts.Where(static part => part.Pending is not null).Select(static part => (part.Section, part.Pending!));
 
-    /// <summary>Some of it is sealed and not in a file yet. Asked after every batch.</summary>
+    /// <summary>Whether any sealed entries are not in a file yet. Checked after every batch.</summary>
     public bool HasUnwritten
     {
         get
@@ -101,23 +102,28 @@ public sealed class PartitionState
     /// </summary>
     public long AnomalyCount => producers.AnomalyCount;
 
-    /// <summary>State records that made no sense and were passed over. Not part of the state.</summary>
+    /// <summary>The number of malformed state records skipped. Not part of the state.</summary>
     public long MalformedRecordCount { get; private set; }
 
-    /// <summary>State records that were applied: they are what takes time when a log is folded again. Not part of the state.</summary>
+    /// <summary>The number of state records applied, which dominate replay time. Not part of the state.</summary>
     public long AppliedRecords { get; private set; }
 
-    /// <summary>After <see cref="ReadSnapshot"/>: the log is to be applied from here on. Parts that are further pass over what they have.</summary>
+    /// <summary>
+    /// The offset from which to replay after <see cref="ReadSnapshot"/>. Parts that are further ahead skip what they have already applied.
+    /// </summary>
     public Offset FoldedTo => foldedTo.Min();
 
     /// <summary>
-    /// Whether a fresh batch may be appended (I1 to I4): codes <see cref="ErrorCode.OutOfOrderSequence"/>, <see cref="ErrorCode.DuplicateSequence"/>,
-    /// <see cref="ErrorCode.InvalidProducerEpoch"/>, also for what comes behind the marker of its transaction, <see cref="ErrorCode.ConcurrentTransactions"/>,
-    /// <see cref="ErrorCode.InvalidArgument"/> for an identity that makes no sense, and <see cref="ErrorCode.Overloaded"/> for a new producer when
-    /// <see cref="DefaultMaxProducers"/> are remembered. Changes nothing.
+    /// Decides whether a new batch may be appended (I1 to I4), without changing state. Errors: <see cref="ErrorCode.OutOfOrderSequence"/>,
+    /// <see cref="ErrorCode.DuplicateSequence"/>, <see cref="ErrorCode.InvalidProducerEpoch"/> (also for a write after its transaction's
+    /// marker), <see cref="ErrorCode.ConcurrentTransactions"/>, <see cref="ErrorCode.InvalidArgument"/> (invalid producer identity), and
+    /// <see cref="ErrorCode.Overloaded"/> (a new producer beyond <see cref="DefaultMaxProducers"/>).
     /// </summary>
-    /// <remarks>Batches without a producer id, so most state records too, are always accepted; a marker that is there already is a duplicate. The batch was validated; its offsets are not looked at.</remarks>
-    /// <param name="since">The first epoch of a client whose sequences go on from transaction to transaction; -1 for others.</param>
+    /// <remarks>
+    /// Batches without a producer id, including most state records, are always accepted. A marker that already exists is a duplicate. The
+    /// batch must be validated; its offsets are ignored.
+    /// </remarks>
+    /// <param name="since">The first epoch of a client whose sequences continue across transactions; otherwise -1.</param>
     public ProducerDecision Decide(in RecordBatchHeader header, short since = -1)
     {
         ProducerDecision decision = producers.Decide(header, since);
@@ -125,8 +131,8 @@ public sealed class PartitionState
     }
 
     /// <summary>
-    /// Takes a batch of the log, in log order, fresh or compacted. Never throws for what the batch says: the leader has decided and
-    /// the log is the truth, so a batch out of line (I2) starts its producer anew, exactly as if nothing had been known.
+    /// Applies a stored batch, possibly compacted, in log order. Never throws because of its content, since the log is authoritative. An
+    /// out-of-sequence batch (I2) resets its producer's state.
     /// </summary>
     /// <param name="batch">As stored. A compacted batch may be empty and still carries its sequence (I5).</param>
     public void Apply(ReadOnlySpan<byte> batch)
@@ -140,16 +146,16 @@ public sealed class PartitionState
         ApplyAppended(batch);
     }
 
-    /// <summary>Leader only: takes of a batch that is about to be appended what the next one is judged by.</summary>
-    /// <param name="stamped">With its final offsets.</param>
-    /// <returns>False when the batch was out of line; <see cref="AnomalyCount"/> has counted it.</returns>
+    /// <summary>Leader only: before the append, applies the parts of a batch against which the next batch is checked.</summary>
+    /// <param name="stamped">The header with its final offsets.</param>
+    /// <returns>False if the batch was out of sequence, which <see cref="AnomalyCount"/> counts.</returns>
     public bool ApplyAhead(in RecordBatchHeader stamped)
     {
         MessageIds.ApplyAhead(stamped);
         return producers.Apply(stamped);
     }
 
-    /// <summary>Leader only: takes the rest of a batch that is in the log now, in log order.</summary>
+    /// <summary>Leader only: after the append, applies the rest of a batch, in log order.</summary>
     public void ApplyAppended(ReadOnlySpan<byte> batch)
     {
         RecordBatchHeader header = new(batch);
@@ -167,7 +173,7 @@ public sealed class PartitionState
         }
     }
 
-    /// <summary>Starts remembering how to take back what follows, and forgets the marks before. Call it before each group of appends.</summary>
+    /// <summary>Sets a rollback point and invalidates earlier ones. Call before each group commit.</summary>
     public StateMark Mark()
     {
         MessageIds.Mark();
@@ -175,8 +181,8 @@ public sealed class PartitionState
     }
 
     /// <summary>
-    /// Takes back every <see cref="ApplyAhead"/> since the mark, for an append that failed as a whole. The mark stays good for another try. Only the newest mark
-    /// may be given, and at most 65,536 changes after it.
+    /// Undoes every <see cref="ApplyAhead"/> since the mark, after a failed append. The mark remains valid for a retry. It must be the
+    /// newest mark, with at most 65,536 changes after it.
     /// </summary>
     public void RollbackTo(StateMark mark)
     {
@@ -185,16 +191,17 @@ public sealed class PartitionState
     }
 
     /// <summary>
-    /// The state record that a leader has to append now, in a group of its own, so that producers are forgotten which have not appended for <paramref name="idle"/>, or a
-    /// sixteenth more (I3: that must outlive every retry; one day by default). Null when none is due, which is soon so in a partition at rest. The caller
-    /// owns the reference.
+    /// Returns the record that the leader must append, in its own group, to expire producers idle for <paramref name="idle"/> or up to a
+    /// sixteenth longer. That time must exceed every retry period (I3; one day by default). Returns null if none is due, which soon holds
+    /// for an idle partition. The caller owns the buffer.
     /// </summary>
     public SharedBuffer? ProducerMarkDue(UnixMillis now, TimeSpan idle) => producers.MarkDue(now, idle);
 
     /// <summary>
-    /// The state record that the leader of a compacted log has to append now, in a group of its own: a snapshot of all parts but the producers and the message ids, whose batches
-    /// compaction keeps. The state records before it may then go, and a replica that begins at the start of the log still learns what they said. Null when few have come since
-    /// the last one, when it would be larger than <paramref name="maxBytes"/>, or when a part has something in files, which the log does not hold. The caller owns the reference.
+    /// Returns the snapshot record that the leader of a compacted log must append, in its own group. It covers all parts except producers
+    /// and message ids, whose batches compaction keeps. Earlier state records can then be compacted away without affecting a replica that
+    /// replays from the start. Returns null if there are few new state records, if the snapshot exceeds <paramref name="maxBytes"/>, or if
+    /// a part has entries in files. The caller owns the buffer.
     /// </summary>
     public SharedBuffer? SnapshotRecordDue(UnixMillis now, Offset end, int maxBytes)
     {
@@ -208,8 +215,8 @@ public sealed class PartitionState
         return snapshot.Length <= maxBytes ? StateRecord.Write(ControlRecordKey.StateSnapshot, now, snapshot.Span) : null;
     }
 
-    /// <summary>The state as it is now. Takes no time to speak of, however large the state is; writing the snapshot does.</summary>
-    /// <param name="end">Of the log that was applied.</param>
+    /// <summary>Captures the current state. Fast regardless of size; the cost is in writing the snapshot.</summary>
+    /// <param name="end">The end of the applied log.</param>
     public StateSnapshot Snapshot(Offset end) => Snapshot(end, parts);
 
     private StateSnapshot Snapshot(Offset end, ReadOnlySpan<IStatePart> written)
@@ -219,7 +226,9 @@ public sealed class PartitionState
         {
             if (part.IsUnused && unknownFrom.IsNone)
             {
-                continue; // as before there was such a part; with an unknown record a missing section means that it is to be folded from there
+                // Omit an unused part, as older releases did. After an unknown record, a missing section would mean replay from that
+                // record.
+                continue;
             }
 
             sections.Add(new StateSnapshot.Section(part.Section, part.WrittenVersion, end, part.Freeze()));
@@ -230,11 +239,11 @@ public sealed class PartitionState
     }
 
     /// <summary>
-    /// Reads what <see cref="StateSnapshot.Write()"/> wrote, or a program before it. Refuses anything else with <see cref="ErrorCode.CorruptLog"/>; then replay the
-    /// log instead.
+    /// Reads a snapshot from <see cref="StateSnapshot.Write()"/> or an older release. Returns <see cref="ErrorCode.CorruptLog"/> for
+    /// anything else; the caller then replays the log.
     /// </summary>
-    /// <param name="snapshot">All of it.</param>
-    /// <param name="at">Where the log ended then.</param>
+    /// <param name="snapshot">The complete snapshot.</param>
+    /// <param name="at">The log end offset at the time of the snapshot.</param>
     public static Result<PartitionState> ReadSnapshot(ReadOnlySpan<byte> snapshot, Offset at)
     {
         PartitionState state = new();
@@ -245,14 +254,15 @@ public sealed class PartitionState
 
         if (state.FoldedTo <= state.unknownFrom)
         {
-            state.unknownFrom = Offset.None; // seen again, and perhaps known now
+            state.unknownFrom = Offset.None; // the record will be replayed and may be known now
         }
 
         return state;
     }
 
     /// <summary>
-    /// Before the sections of a snapshot. A part without one joined later: what it would have taken begins with the first state record that was not known.
+    /// Prepares for a snapshot's sections. A part without a section is newer than the snapshot's writer, so it replays from the first
+    /// unknown state record.
     /// </summary>
     internal void ExpectSections(Offset at, Offset firstUnknown)
     {
@@ -275,7 +285,9 @@ public sealed class PartitionState
         return version <= parts[index].SectionVersion && parts[index].TryRead(version, section);
     }
 
-    /// <summary>Changes nothing on a replica that has folded all before it, and gives the others what compaction has dropped.</summary>
+    /// <summary>
+    /// Applies a snapshot record. Restores state that compaction dropped; has no effect on a replica that applied all earlier records.
+    /// </summary>
     private bool TryTakeSnapshot(in RecordBatchHeader header, ReadOnlySpan<byte> batch, ReadOnlySpan<byte> snapshot)
     {
         PartitionState taken = new();
@@ -333,8 +345,8 @@ public sealed class PartitionState
         }
     }
 
-    /// <param name="header">Of the batch that makes the record count.</param>
-    /// <param name="record">Of that batch, or of the transaction that it commits.</param>
+    /// <param name="header">The header of the batch that makes the record take effect.</param>
+    /// <param name="record">A record of that batch, or of the transaction that it commits.</param>
     private void ApplyRecord(in RecordBatchHeader header, in StateRecord record)
     {
         int index = 0;

@@ -3,16 +3,16 @@ using GoQueue.Core;
 namespace GoQueue.Replication;
 
 /// <summary>
-/// A bound of bytes per second, without bursts: what is admitted is paid for by waiting before the next. Pure: the time is given in. One caller at a time.
+/// A byte rate limiter without bursts: each admitted transfer delays the next. The caller supplies the time. Not thread-safe.
 /// </summary>
 public sealed class ByteRate
 {
     private TimeSpan paidAt = TimeSpan.MinValue;
 
-    /// <summary>0 for no bound.</summary>
+    /// <summary>The rate limit; 0 is unlimited.</summary>
     public long BytesPerSecond { get; private set; }
 
-    /// <summary>Another bound, at once: what is owed at the old one is owed at the new one.</summary>
+    /// <summary>Changes the rate immediately. Outstanding debt is repaid at the new rate.</summary>
     public void Change(long bytesPerSecond, TimeSpan now)
     {
         Invariant.Check(bytesPerSecond >= 0, "a rate is not negative");
@@ -25,10 +25,10 @@ public sealed class ByteRate
         BytesPerSecond = bytesPerSecond;
     }
 
-    /// <summary>How long nothing may pass; zero when something may now.</summary>
+    /// <summary>Returns the delay until the next transfer is allowed, or zero.</summary>
     public TimeSpan WaitAt(TimeSpan now) => BytesPerSecond == 0 || paidAt <= now ? TimeSpan.Zero : paidAt - now;
 
-    /// <summary>Something passes now, or will as soon as what was charged before is paid. Answers how long that is.</summary>
+    /// <summary>Charges a transfer and returns how long it must wait for earlier charges.</summary>
     public TimeSpan Charge(long bytes, TimeSpan now)
     {
         TimeSpan wait = WaitAt(now);

@@ -2,8 +2,8 @@ using GoQueue.Core;
 
 namespace GoQueue.Replication;
 
-/// <summary>How far a follower is, for people who wait for it.</summary>
-/// <param name="End">Everything below is on its device; none before its first fetch.</param>
-/// <param name="FirstEnd">Where it stood when it first asked this leadership; none before.</param>
-/// <param name="Since">How long ago that was.</param>
+/// <summary>A follower's catch-up progress, for display.</summary>
+/// <param name="End">The follower's durable end offset; None before its first fetch.</param>
+/// <param name="FirstEnd">The offset of its first fetch in this leader epoch, or None.</param>
+/// <param name="Since">The time since that first fetch.</param>
 public readonly record struct CatchUpPosition(Offset End, Offset FirstEnd, TimeSpan Since);

@@ -2,7 +2,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Replication;
 
-/// <summary>A leader counted everything below an offset as committed.</summary>
-/// <param name="View">What it counted under: its epoch, and whom it took for in sync.</param>
-/// <param name="End">Everything below was counted.</param>
+/// <summary>Records that a leader advanced the high watermark.</summary>
+/// <param name="View">The leader epoch and ISR at that time.</param>
+/// <param name="End">The offset below which all records were counted as committed.</param>
 internal readonly record struct CommitCount(PartitionView View, Offset End);

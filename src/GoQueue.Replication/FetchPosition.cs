@@ -2,28 +2,36 @@ using GoQueue.Core;
 
 namespace GoQueue.Replication;
 
-/// <summary>Where a follower stands: what it asks its leader with, and at the same time the proof of what it holds.</summary>
-/// <param name="LeaderEpoch">The leadership it follows.</param>
+/// <summary>A follower's fetch position, which also proves what the follower stores.</summary>
+/// <param name="LeaderEpoch">The leader epoch that the follower is in.</param>
 /// <param name="FetchOffset">The next record it wants. Everything below it is durable at the follower, so it counts towards the high watermark.</param>
 /// <param name="LastEpoch">Epoch of the record before <paramref name="FetchOffset"/> (E6); none for an empty log.</param>
-/// <param name="PromisedStart">The start that it promises not to go behind as a leader: durable there (ADR 0017). Never above <paramref name="FetchOffset"/>.</param>
-/// <param name="Round">Pairs the answer with the question: the leader sends it back, and an answer of another round is ignored.</param>
+/// <param name="PromisedStart">
+/// The lowest log start that the follower would report as leader, already persisted (ADR 0017). Never above <paramref name="FetchOffset"/>.
+/// </param>
+/// <param name="Round">A correlation number that the leader echoes. Responses for other rounds are ignored.</param>
 public readonly record struct FetchPosition(LeaderEpoch LeaderEpoch, Offset FetchOffset, LeaderEpoch LastEpoch, Offset PromisedStart, int Round)
 {
-    /// <summary>The follower cannot append at the moment: its disk is full. It goes on asking, so that it notices when there is room.</summary>
+    /// <summary>Whether the follower cannot append because its disk is full. It keeps fetching to detect when space is available.</summary>
     public bool IsStuck { get; init; }
 
     /// <summary>
-    /// What the follower holds is damaged: it cannot go on as it is and must not be counted on. The leader takes note and answers <see cref="ErrorCode.CorruptLog"/>;
-    /// from then on it proposes it for the in-sync set no more until it comes undamaged.
+    /// Whether the follower's log is corrupt and must not be relied on. The leader responds with <see cref="ErrorCode.CorruptLog"/> and
+    /// does not propose the follower for the ISR until it fetches without this flag.
     /// </summary>
     public bool IsDamaged { get; init; }
 }
 
-/// <summary>What a leader makes of a follower's fetch.</summary>
-/// <param name="Error">None: send data from the fetch offset on, or say <paramref name="Diverging"/> if that is defined.</param>
-/// <param name="Diverging">E6: the follower's log is not a part of this one; the newest epoch not above its last that is known here, and its end here.</param>
-/// <param name="HasMovedHighWatermark">The fetch proved that more is committed, or that the partition begins later: others are to be told.</param>
+/// <summary>The leader's decision on a follower's fetch.</summary>
+/// <param name="Error">
+/// If None, the leader sends <paramref name="Diverging"/> if it is defined, and otherwise data from the fetch offset.
+/// </param>
+/// <param name="Diverging">
+/// Set if the follower's log diverges (E6): the leader's largest epoch not above the follower's last, and that epoch's end offset.
+/// </param>
+/// <param name="HasMovedHighWatermark">
+/// Whether the fetch advanced the high watermark or the log start, so that listeners must be notified.
+/// </param>
 public readonly record struct FetchVerdict(ErrorCode Error, EpochEnd Diverging, bool HasMovedHighWatermark)
 {
     public bool IsServed => Error == ErrorCode.None && Diverging.IsUndefined;
@@ -35,46 +43,53 @@ public readonly record struct FetchVerdict(ErrorCode Error, EpochEnd Diverging, 
     internal static FetchVerdict Served(bool hasMoved) => new(ErrorCode.None, EpochEnd.Undefined, hasMoved);
 }
 
-/// <summary>What a leader answered, without the data.</summary>
-/// <param name="LeaderLogStart">The first offset that the leader still has; a follower that ends before it begins anew there.</param>
+/// <summary>The leader's fetch response for one partition, without the data.</summary>
+/// <param name="LeaderLogStart">The first offset that the leader stores. A follower whose log ends earlier restarts there.</param>
 public readonly record struct FetchAnswer(LeaderEpoch LeaderEpoch, int Round, ErrorCode Error, EpochEnd Diverging, Offset HighWatermark, Offset LeaderLogStart)
 {
     /// <summary>The start that the leader itself promises; the follower is to promise it too (ADR 0017).</summary>
     public Offset PromisedStart { get; init; }
 
-    /// <summary>Where the partition begins, as the leader tells its clients; as long as a new leader does not know, the last it heard of it.</summary>
+    /// <summary>
+    /// The log start offset that the leader reports to clients, or its last known value until a new leader has established it.
+    /// </summary>
     public Offset LogStart { get; init; }
 
-    /// <summary>Instead of data: the follower is far behind and takes the sealed segment that begins at its fetch offset whole (ADR 0014).</summary>
+    /// <summary>
+    /// Set instead of data when the follower lags far. The follower then copies the whole sealed segment at its fetch offset (ADR 0014).
+    /// </summary>
     public bool OffersSegment { get; init; }
 }
 
-/// <summary>What a follower does next after an answer.</summary>
+/// <summary>A follower's next action after a fetch response.</summary>
 public enum FollowerMove
 {
-    /// <summary>The answer belongs to another leadership or to a position left since: forget it, its data included.</summary>
+    /// <summary>Discard the response and its data, because its leader epoch or position is stale.</summary>
     Ignore = 0,
 
     /// <summary>Append the data, if any, flush it, and fetch again.</summary>
     Append,
 
-    /// <summary>Cut the log at <see cref="FollowerStep.TruncateTo"/>, then fetch again: the answer may still be "diverging" (E4).</summary>
+    /// <summary>
+    /// Truncate at <see cref="FollowerStep.TruncateTo"/> and fetch again. The next response may report further divergence (E4).
+    /// </summary>
     Truncate,
 
-    /// <summary>The leader no longer has what comes next here: start over at its log start.</summary>
+    /// <summary>The leader has deleted the next offset; restart at the leader's log start.</summary>
     CatchUp,
 
-    /// <summary>Far behind: take the leader's sealed segment that begins here whole, then ask again.</summary>
+    /// <summary>Copy the leader's whole sealed segment at this offset, then fetch again.</summary>
     Ship,
 
-    /// <summary>Ask again after a pause: the leader does not know this leadership yet, or refuses for now.</summary>
+    /// <summary>Retry after a backoff. The leader does not know this epoch yet, or returned a temporary error.</summary>
     Retry,
 }
 
-/// <summary>The effect of an answer on a follower.</summary>
+/// <summary>The effect of a fetch response on a follower.</summary>
 /// <param name="TruncateTo">First offset to drop.</param>
 /// <param name="IsBelowHighWatermark">
-/// The cut takes away what was committed here once. Only an unclean election explains it: raise an alarm and keep a copy (docs/rules.md, storage rule 5).
+/// Whether the truncation removes committed records, which only an unclean election can cause. The caller raises an alert and keeps a copy
+/// (docs/rules.md, storage rule 5).
 /// </param>
 public readonly record struct FollowerStep(FollowerMove Move, Offset TruncateTo, bool IsBelowHighWatermark)
 {

@@ -2,7 +2,9 @@ using GoQueue.Core;
 
 namespace GoQueue.Replication;
 
-/// <summary>What a leader knows of one follower. Made anew with every leadership: what counted under an older one proves nothing here.</summary>
+/// <summary>
+/// The leader's record of one follower's progress. Re-created for each leader epoch, because progress from an earlier epoch proves nothing.
+/// </summary>
 internal sealed class FollowerProgress(NodeId node)
 {
     private TimeSpan lastFetchAt;
@@ -10,25 +12,27 @@ internal sealed class FollowerProgress(NodeId node)
 
     public NodeId Node { get; } = node;
 
-    /// <summary>As the committed metadata says.</summary>
+    /// <summary>The follower's state in the committed metadata.</summary>
     public ReplicaView View { get; set; }
 
-    /// <summary>Registration under which it fetched last; none before its first fetch.</summary>
+    /// <summary>The broker epoch of the last fetch; None before the first.</summary>
     public BrokerEpoch BrokerEpoch { get; private set; }
 
-    /// <summary>Everything below is on its device. None before its first fetch under this leadership and registration.</summary>
+    /// <summary>The follower's durable end offset. None until it fetches in the current leader epoch and broker epoch.</summary>
     public Offset DurableEnd { get; private set; } = Offset.None;
 
-    /// <summary>The start that it promises not to go behind (ADR 0017). None before its first fetch under this leadership and registration.</summary>
+    /// <summary>The follower's promised start (ADR 0017). None until it fetches in the current leader epoch and broker epoch.</summary>
     public Offset PromisedStart { get; private set; } = Offset.None;
 
-    /// <summary>The last moment at which it held all the leader had; null when never.</summary>
+    /// <summary>When the follower last had the leader's whole log; null if never.</summary>
     public TimeSpan? CaughtUpAt { get; set; }
 
-    /// <summary>It says that it cannot append: what it lacks it will not get soon, however recently it was level.</summary>
+    /// <summary>
+    /// Whether the follower reports that it cannot append. It will then not catch up soon, however recently it was caught up.
+    /// </summary>
     public bool IsStuck { get; set; }
 
-    /// <summary>Where it stood at its first fetch, and when that was: what it took since says how fast it catches up.</summary>
+    /// <summary>The offset and time of the first fetch, used to compute the catch-up rate.</summary>
     public (Offset End, TimeSpan At)? First { get; private set; }
 
     public void Fetched(Offset fetchOffset, Offset promisedStart, BrokerEpoch brokerEpoch, Offset leaderEnd, TimeSpan now)
@@ -39,7 +43,7 @@ internal sealed class FollowerProgress(NodeId node)
         }
         else if (!leaderEndAtLastFetch.IsNone && fetchOffset >= leaderEndAtLastFetch)
         {
-            // It now has everything there was when it asked last: it was level at that moment, though never level with a moving end.
+            // The follower has reached the log end as of its previous fetch, so it counts as caught up at that time.
             CaughtUpAt = CaughtUpAt > lastFetchAt ? CaughtUpAt : lastFetchAt;
         }
 
@@ -51,7 +55,7 @@ internal sealed class FollowerProgress(NodeId node)
         BrokerEpoch = brokerEpoch;
     }
 
-    /// <summary>It registered anew: its disk may be another one, so nothing it proved before counts.</summary>
+    /// <summary>Resets the progress after the follower registers again, because it may have a different disk.</summary>
     public void Forget()
     {
         DurableEnd = Offset.None;

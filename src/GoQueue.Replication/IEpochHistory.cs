@@ -2,7 +2,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Replication;
 
-/// <summary>The (epoch, first offset) list of one replica's log, as the protocol asks for it.</summary>
+/// <summary>A replica's leader epoch history: the first offset of each epoch.</summary>
 public interface IEpochHistory
 {
     /// <summary>
@@ -15,7 +15,7 @@ public interface IEpochHistory
     LeaderEpoch EpochAt(Offset offset);
 }
 
-/// <summary>An epoch and the offset behind its last record.</summary>
+/// <summary>An epoch and the offset after its last record.</summary>
 public readonly record struct EpochEnd(LeaderEpoch Epoch, Offset EndOffset)
 {
     public static readonly EpochEnd Undefined = new(LeaderEpoch.None, Offset.None);

@@ -2,9 +2,11 @@ using GoQueue.Core;
 
 namespace GoQueue.Replication;
 
-/// <summary>A change of the in-sync set that a leader asks the metadata quorum for: compare-and-set on the partition epoch (R6).</summary>
-/// <param name="PartitionEpoch">The one it is based on; with another one the proposal is void.</param>
-/// <param name="InSync">The whole new set, with the registration under which each member was seen. Refused when a member registered anew since.</param>
+/// <summary>An ISR change that a leader proposes to the metadata quorum, as a compare-and-set on the partition epoch (R6).</summary>
+/// <param name="PartitionEpoch">The base epoch. The proposal is rejected if the partition has another.</param>
+/// <param name="InSync">
+/// The complete new ISR with each member's broker epoch. The proposal is rejected if a member has since registered again.
+/// </param>
 public sealed record InSyncProposal(LeaderEpoch LeaderEpoch, PartitionEpoch PartitionEpoch, IReadOnlyList<InSyncMember> InSync, bool IsExpansion);
 
 /// <summary>A member of a proposed in-sync set.</summary>
@@ -16,9 +18,9 @@ public enum ProposalOutcome
     /// <summary>Committed; the image that shows it follows.</summary>
     Accepted = 0,
 
-    /// <summary>Certainly without effect, now and later.</summary>
+    /// <summary>Rejected; it will never take effect.</summary>
     Refused,
 
-    /// <summary>It may be committed, now or later: it goes on counting until the metadata tells.</summary>
+    /// <summary>It may commit now or later, so it stays pending until the metadata shows the outcome.</summary>
     Unknown,
 }

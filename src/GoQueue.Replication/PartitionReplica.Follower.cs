@@ -2,17 +2,17 @@ using GoQueue.Core;
 
 namespace GoQueue.Replication;
 
-/// <content>Following: what to ask the leader, and what to do with its answer (E2, E4, E6).</content>
+/// <content>The follower role: builds fetch positions and handles the leader's responses (E2, E4, E6).</content>
 public sealed partial class PartitionReplica
 {
     private Offset leaderHighWatermark = Offset.None;
     private bool hasTruncatedOnce;
-    private int round; // of the newest question
-    private bool isAnswerWanted; // false once the log moved on: a late or repeated answer speaks of a position that is gone
+    private int round; // of the latest fetch
+    private bool isAnswerWanted; // false once the log has changed, which makes late or duplicate responses stale
 
     /// <summary>
-    /// Follows the leader that the metadata names. E2: nothing is cut here; only the leader's answer to the first fetch shows whether this log
-    /// is a part of the leader's. The answer "cut at" other than none exists for the deliberate bug alone.
+    /// Starts following the leader in the view. Does not truncate (E2): only the first fetch response shows whether the log diverges.
+    /// Returns a truncation only for an injected test bug.
     /// </summary>
     public FollowerStep BecomeFollower(PartitionView view)
     {
@@ -36,9 +36,11 @@ public sealed partial class PartitionReplica
             : FollowerStep.Of(FollowerMove.Append);
     }
 
-    /// <summary>What to fetch next. Everything appended is durable by then: the fetch offset is what the leader counts.</summary>
+    /// <summary>
+    /// Returns the next fetch position. The whole log must be durable, because the leader counts the fetch offset as stored.
+    /// </summary>
     /// <param name="logStart">First offset of this replica's log.</param>
-    /// <param name="own">Of this replica's log.</param>
+    /// <param name="own">This replica's epoch history.</param>
     public FetchPosition NextFetch(Offset logStart, IEpochHistory own)
     {
         Invariant.Check(Role == ReplicaRole.Follower, "only a follower fetches");
@@ -49,9 +51,9 @@ public sealed partial class PartitionReplica
         return new FetchPosition(Epoch, LogEnd, last, PromisedStart, ++round);
     }
 
-    /// <summary>The leader's answer. Data that came with it may be appended only after <see cref="FollowerMove.Append"/>.</summary>
+    /// <summary>Handles a fetch response. Its data may be appended only if the result is <see cref="FollowerMove.Append"/>.</summary>
     /// <param name="logStart">First offset of this replica's log.</param>
-    /// <param name="own">Of this replica's log.</param>
+    /// <param name="own">This replica's epoch history.</param>
     public FollowerStep Answered(in FetchAnswer answer, Offset logStart, IEpochHistory own)
     {
         if (Role != ReplicaRole.Follower || answer.LeaderEpoch != Epoch || answer.Round != round || !isAnswerWanted)
@@ -75,7 +77,10 @@ public sealed partial class PartitionReplica
         return FollowerStep.Of(answer.OffersSegment ? FollowerMove.Ship : FollowerMove.Append);
     }
 
-    /// <summary>The newest high watermark heard of has moved ours. Call it after <see cref="Answered"/> when there was nothing to append.</summary>
+    /// <summary>
+    /// Advances the high watermark toward the leader's and returns whether it moved. Call after <see cref="Answered"/> if there was nothing
+    /// to append.
+    /// </summary>
     public bool AdvanceAsFollower()
     {
         Offset candidate = Offset.Min(leaderHighWatermark, DurableEnd); // R7
@@ -83,8 +88,8 @@ public sealed partial class PartitionReplica
     }
 
     /// <summary>
-    /// E4: cut to the end of this log's largest epoch that is not above the leader's, or to the leader's end of it if both know that epoch. The next
-    /// fetch asks again; each round goes at least one epoch back, so it ends.
+    /// Computes the truncation offset (E4): the end of this log's largest epoch not above the leader's, or the smaller of both ends if both
+    /// have that epoch. The next fetch checks again. Each round goes back at least one epoch, so the process terminates.
     /// </summary>
     private FollowerStep Diverged(EpochEnd leader, Offset logStart, IEpochHistory own)
     {

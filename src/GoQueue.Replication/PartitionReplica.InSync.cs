@@ -3,21 +3,21 @@ using GoQueue.Core;
 namespace GoQueue.Replication;
 
 /// <content>
-/// Changes of the in-sync set (R5, R6, R9). At most one is under way; what it would add counts from the moment it is decided here (R3).
+/// ISR changes (R5, R6, R9). At most one is in flight. A replica being added counts as soon as the leader decides to propose it (R3).
 /// <code>
-/// none ---a follower may join, or fell behind---> wanted ---taken by the host---> asked
-/// asked ---refused, and no earlier attempt is in doubt---> none (next one after a pause)
-/// asked ---outcome unknown---> in doubt: asked again after a pause; its base lets it happen at most once
-/// in doubt ---refused---> in doubt: from now on the committed set itself is proposed, whose acceptance settles the doubt by moving the base
+/// none ---a follower may join, or lags---> wanted ---taken by the host---> proposed
+/// proposed ---rejected, and no earlier attempt is in doubt---> none (next proposal after a backoff)
+/// proposed ---outcome unknown---> in doubt: retried after a backoff; its base epoch lets it commit at most once
+/// in doubt ---rejected---> in doubt: the committed ISR is now proposed, which resolves the doubt by raising the epoch
 /// any ---a view with a higher partition epoch---> none
 /// </code>
-/// Why a refusal does not end a doubt: 1. the proposal is committed, its answer is lost; 2. asked again it is refused, because its base is gone by its
-/// own effect; 3. the view is still on its way. Forgetting the member now would commit records that the elected set does not all have.
+/// A rejection does not resolve the doubt. The original may have committed with its response lost, so that the retry fails on the raised
+/// epoch before the new view arrives. Ignoring the new member then would commit records that not every electable replica has.
 /// </content>
 public sealed partial class PartitionReplica
 {
-    private InSyncProposal? pending; // what counts
-    private InSyncProposal? asking; // what is proposed for it; the same, or the committed set to settle a doubt
+    private InSyncProposal? pending; // the change that counts toward the high watermark
+    private InSyncProposal? asking; // what is sent: that change, or the committed ISR to resolve a doubt
     private NodeId? joining;
     private bool isAsked;
     private bool isInDoubt;
@@ -26,12 +26,12 @@ public sealed partial class PartitionReplica
     /// <summary>A proposal waits for <see cref="TakeProposal"/>.</summary>
     public bool HasProposal => asking is not null && !isAsked;
 
-    /// <summary>A change is wanted and not yet decided; what it would add counts already (R3).</summary>
+    /// <summary>The undecided ISR change, if any. A replica that it adds already counts (R3).</summary>
     public InSyncProposal? PendingProposal => pending;
 
     /// <summary>
-    /// The proposal to hand to the metadata quorum, which must come to an end in <see cref="ProposalEnded"/>, if only as unknown after a time. Null
-    /// when there is none.
+    /// Returns the proposal to submit to the metadata quorum, or null. The caller must report its outcome to <see cref="ProposalEnded"/>,
+    /// as unknown after a timeout if necessary.
     /// </summary>
     public InSyncProposal? TakeProposal()
     {
@@ -44,7 +44,9 @@ public sealed partial class PartitionReplica
         return asking;
     }
 
-    /// <summary>How a taken proposal ended. True when the high watermark or the start moved: a refused expansion no longer holds it back.</summary>
+    /// <summary>
+    /// Records a proposal's outcome. Returns true if the high watermark or log start advanced, which a rejected expansion can allow.
+    /// </summary>
     public bool ProposalEnded(InSyncProposal proposal, ProposalOutcome outcome, TimeSpan now)
     {
         if (!ReferenceEquals(asking, proposal))
@@ -56,7 +58,7 @@ public sealed partial class PartitionReplica
         switch (outcome)
         {
             case ProposalOutcome.Accepted:
-                isInDoubt = true; // the view that shows it is on its way
+                isInDoubt = true; // until the new view arrives
                 return false;
 
             case ProposalOutcome.Unknown:
@@ -92,7 +94,7 @@ public sealed partial class PartitionReplica
         }
     }
 
-    /// <summary>R5 and R6: only what the follower proved under its present registration lets it join.</summary>
+    /// <summary>Proposes adding a follower to the ISR, based only on its progress in its current broker epoch (R5, R6).</summary>
     private void ProposeExpansion(FollowerProgress fetching, TimeSpan now)
     {
         if (pending is not null || now < askNotBefore)
@@ -113,8 +115,8 @@ public sealed partial class PartitionReplica
     }
 
     /// <summary>
-    /// A follower that has everything says nothing new, so its chance must not hang on its next fetch: it may have been level while another proposal was
-    /// under way, or before it was unfenced. What it proved stays true; that it is still there is what the window is for.
+    /// Proposes adding caught-up followers without waiting for a fetch, since they send no new position. They may have caught up during
+    /// another proposal or while fenced. Their progress remains valid, and the lag window covers liveness.
     /// </summary>
     private void ProposeLevel(TimeSpan now)
     {
@@ -170,8 +172,8 @@ public sealed partial class PartitionReplica
         isInDoubt = false;
     }
 
-    /// <param name="with">Joins.</param>
-    /// <param name="without">Those that are not caught up at this time leave; null keeps all.</param>
+    /// <param name="with">The follower to add, if any.</param>
+    /// <param name="without">Removes the followers that are not caught up at this time; null keeps all.</param>
     private InSyncProposal Draft(FollowerProgress? with, TimeSpan? without)
     {
         List<InSyncMember> members = new(View.Replicas.Count);

@@ -2,25 +2,28 @@ using GoQueue.Core;
 
 namespace GoQueue.Replication;
 
-/// <content>Leading: progress of the followers, the high watermark, who may read what.</content>
+/// <content>The leader role: follower progress, the high watermark and read visibility.</content>
 public sealed partial class PartitionReplica
 {
     private FollowerProgress[] followers = [];
     private int committedInSync = 1;
     private int minInSync = 1;
 
-    /// <summary>Where this leadership began; everything below is of older ones.</summary>
+    /// <summary>The start offset of the current leader epoch.</summary>
     public Offset EpochStart { get; private set; } = Offset.Zero;
 
     /// <summary>Members of the committed in-sync set.</summary>
     public int InSyncReplicas => committedInSync;
 
-    /// <summary>R2, R10: while false nothing is committed and acks all is refused before the append.</summary>
+    /// <summary>
+    /// Whether the ISR has its minimum size. If not, nothing commits and acks=all is rejected before the append (R2, R10).
+    /// </summary>
     public bool HasEnoughInSync => committedInSync >= minInSync;
 
     /// <summary>
-    /// Fewer members of the in-sync set than demanded are still caught up. The metadata says so soon after (R9), or never while its quorum is gone:
-    /// acks all is refused before the append all the same, and what was appended is answered as unknown, instead of waiting for replicas that are not there.
+    /// Returns whether fewer ISR members than required are caught up. The ISR shrinks soon afterwards (R9), but not while the quorum is
+    /// unavailable. Instead of waiting, the leader rejects acks=all before the append and reports appended batches as having an unknown
+    /// outcome.
     /// </summary>
     public bool LacksCaughtUp(TimeSpan now)
     {
@@ -34,22 +37,22 @@ public sealed partial class PartitionReplica
     }
 
     /// <summary>
-    /// R8: false until this leader knows that everything exposed by the leaders before it is committed again. Until then the end of the partition
-    /// and look-ups by time answer "offset not available", so that nobody sees the end go backwards.
+    /// False until the high watermark covers everything that earlier leaders exposed (R8). Until then, end offset and timestamp queries
+    /// return OffsetNotAvailable, so that clients never see the end offset decrease.
     /// </summary>
     public bool KnowsEnd => HighWatermark >= EpochStart;
 
     /// <summary>Some replica is not in sync.</summary>
     public bool IsUnderReplicated => Role == ReplicaRole.Leader && committedInSync < View.Replicas.Count;
 
-    /// <summary>How far a follower is; null when this node does not lead, or has no such follower.</summary>
+    /// <summary>Returns a follower's catch-up progress, or null if this node is not the leader or has no such follower.</summary>
     public CatchUpPosition? CatchUpOf(NodeId node, TimeSpan now) => Role == ReplicaRole.Leader && Find(node) is { } follower
         ? new CatchUpPosition(follower.DurableEnd, follower.First?.End ?? Offset.None, now - (follower.First?.At ?? now))
         : null;
 
     /// <summary>
-    /// Begins a leadership of this node, also when it led before under an older epoch. E5: the caller has noted the new epoch at the end of its log
-    /// already. True when the high watermark or the start moved.
+    /// Starts a leader epoch, even if this node led the previous one. The caller must already have recorded the epoch at its log end (E5).
+    /// Returns true if the high watermark or log start advanced.
     /// </summary>
     public bool BecomeLeader(PartitionView view, Offset logEnd, Offset durableEnd, TimeSpan now)
     {
@@ -67,7 +70,7 @@ public sealed partial class PartitionReplica
         BeginToTellStart();
         foreach (FollowerProgress follower in followers)
         {
-            // Members of the in-sync set get one window to report; the others have to prove themselves first.
+            // ISR members get one lag window to fetch. Other followers must catch up first.
             follower.CaughtUpAt = follower.View.IsInSync ? now : null;
         }
 
@@ -75,7 +78,8 @@ public sealed partial class PartitionReplica
     }
 
     /// <summary>
-    /// Another committed change under the same leadership: in-sync set, replicas, registrations, minimum. True when the high watermark or the start moved.
+    /// Applies a change of the ISR, replicas, broker epochs or minimum ISR within the same leader epoch. Returns true if the high watermark
+    /// or log start advanced.
     /// </summary>
     public bool ViewChanged(PartitionView view, TimeSpan now)
     {
@@ -84,7 +88,7 @@ public sealed partial class PartitionReplica
         Take(view);
         if (isDecided)
         {
-            ForgetProposal(); // committed, or void because its base is gone (R6)
+            ForgetProposal(); // either committed or invalidated by the new partition epoch (R6)
         }
 
         FollowView(now);
@@ -92,12 +96,12 @@ public sealed partial class PartitionReplica
     }
 
     /// <summary>
-    /// A follower asks for data. Its position is proof of what it holds durably, so this may advance the high watermark and lead to a
-    /// proposal to take it into the in-sync set.
+    /// Handles a follower's fetch. The position proves what the follower stores durably, so it may advance the high watermark or trigger an
+    /// ISR expansion.
     /// </summary>
-    /// <param name="brokerEpoch">Registration under which it fetches.</param>
+    /// <param name="brokerEpoch">The follower's broker epoch.</param>
     /// <param name="logStart">First offset of this leader's log.</param>
-    /// <param name="epochs">Of this leader's log.</param>
+    /// <param name="epochs">The leader's epoch history.</param>
     public FetchVerdict Fetched(NodeId node, BrokerEpoch brokerEpoch, in FetchPosition position, Offset logStart, IEpochHistory epochs, TimeSpan now)
     {
         if (Role != ReplicaRole.Leader)
@@ -113,7 +117,7 @@ public sealed partial class PartitionReplica
         FollowerProgress? follower = Find(node);
         if (follower is null)
         {
-            return FetchVerdict.Refused(ErrorCode.UnknownLeaderEpoch); // added by a change that has not come here yet, or removed by one
+            return FetchVerdict.Refused(ErrorCode.UnknownLeaderEpoch); // removed, or added by a change not yet applied here
         }
 
         if (brokerEpoch < follower.BrokerEpoch || (brokerEpoch < follower.View.BrokerEpoch && !options.Has(DeliberateBugs.CountStaleBrokerEpoch)))
@@ -123,7 +127,7 @@ public sealed partial class PartitionReplica
 
         if (position.IsDamaged)
         {
-            follower.IsStuck = true; // MayJoin: not before it comes undamaged
+            follower.IsStuck = true; // keeps it out of the ISR until it is repaired
             ProposeShrink(now);
             return FetchVerdict.Refused(ErrorCode.CorruptLog);
         }
@@ -151,7 +155,7 @@ public sealed partial class PartitionReplica
         follower.Fetched(position.FetchOffset, position.PromisedStart, brokerEpoch, LogEnd, now);
         if (follower.IsStuck)
         {
-            ProposeShrink(now); // R9 on evidence: acknowledgements need not wait for the window
+            ProposeShrink(now); // shrink now instead of waiting for the lag window (R9)
         }
         else
         {
@@ -162,7 +166,8 @@ public sealed partial class PartitionReplica
     }
 
     /// <summary>
-    /// Time alone changes nothing here, so there is no need for <see cref="Tick"/> before something else happens: nothing is led, or all followers are in sync, level, and no proposal is under way.
+    /// Whether <see cref="Tick"/> is unnecessary until the next event. True on a non-leader, or if all followers are in sync and caught up
+    /// with no proposal in flight.
     /// </summary>
     public bool IsSettled
     {
@@ -183,7 +188,10 @@ public sealed partial class PartitionReplica
         }
     }
 
-    /// <summary>Time went by: drops followers that fell behind (R9), takes in those that are level, repeats proposals without an answer. True when the high watermark or the start moved.</summary>
+    /// <summary>
+    /// Proposes removing lagging followers (R9) or adding caught-up ones, and retries unresolved proposals. Returns true if the high
+    /// watermark or log start advanced.
+    /// </summary>
     public bool Tick(TimeSpan now)
     {
         if (Role != ReplicaRole.Leader || followers.Length == 0)
@@ -194,12 +202,13 @@ public sealed partial class PartitionReplica
         RepeatProposal(now);
         ProposeShrink(now);
         ProposeLevel(now);
-        return AdvanceAsLeader(now); // a replica that held it back by R4 may have fallen behind
+        return AdvanceAsLeader(now); // a replica that held back the high watermark (R4) may now lag
     }
 
     /// <summary>
-    /// In-sync replicas, this one included, that hold everything below <paramref name="offset"/> durably. Below the high watermark that is all of them,
-    /// also those that a new leader has not heard of yet: else the repeat of a committed batch would be answered as if nobody else had it.
+    /// Counts the in-sync replicas, including the leader, that durably store everything below <paramref name="offset"/>. Up to the high
+    /// watermark this is the whole ISR, even followers that have not fetched from a new leader. Otherwise a duplicate of a committed batch
+    /// would report only one replica.
     /// </summary>
     public int CountHolding(Offset offset)
     {
@@ -217,7 +226,7 @@ public sealed partial class PartitionReplica
         return count;
     }
 
-    /// <summary>Records that the in-sync follower farthest behind still lacks; 0 without followers.</summary>
+    /// <summary>Returns the largest lag, in records, of any follower, in sync or not; 0 without followers.</summary>
     public long LargestLag()
     {
         long lag = 0;
@@ -282,8 +291,8 @@ public sealed partial class PartitionReplica
     }
 
     /// <summary>
-    /// R3: the smallest durable end over the maximal in-sync set. Members that a pending shrink would drop still count, those that a pending
-    /// expansion would add count already, so this is never computed over a smaller set than an election may use. R2: not at all below the minimum.
+    /// Raises the high watermark to the lowest durable end in the maximal ISR (R3). That set includes the members that a pending change
+    /// would remove or add, so it covers every replica that could be elected. The watermark does not advance below the minimum ISR (R2).
     /// </summary>
     private bool RaiseAsLeader(TimeSpan now)
     {
@@ -316,7 +325,10 @@ public sealed partial class PartitionReplica
         return isMore;
     }
 
-    /// <summary>R3 and R4: a caught-up replica that may join soon is waited for as well, or it would chase a moving target for ever.</summary>
+    /// <summary>
+    /// Returns whether the high watermark waits for this follower (R3, R4). Includes a caught-up replica that may join soon, which could
+    /// otherwise never reach the moving watermark.
+    /// </summary>
     private bool HoldsBack(FollowerProgress follower, TimeSpan now) =>
         follower.View.IsInSync
         || joining == follower.Node

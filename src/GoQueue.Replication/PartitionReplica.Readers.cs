@@ -2,22 +2,24 @@ using GoQueue.Core;
 
 namespace GoQueue.Replication;
 
-/// <content>E7: whether what a reader has read is still what this log holds. Any role that serves reads.</content>
+/// <content>Detects whether records that a reader has consumed were truncated (E7). Used by leaders and followers.</content>
 public sealed partial class PartitionReplica
 {
     /// <summary>
-    /// None: the reader may go on. FencedLeaderEpoch, UnknownLeaderEpoch: it refreshes its metadata, or waits for this node to learn. LogTruncated, from
-    /// a leader only: an unclean election took back what it read. OffsetNotAvailable, from a follower: the leader is to be asked, because this log
-    /// may be behind or about to be cut, and cannot tell what the partition holds.
+    /// Validates a reader's epochs and returns one of:
+    /// - None: the reader may continue.
+    /// - FencedLeaderEpoch, UnknownLeaderEpoch: the reader must refresh its metadata, or wait for this node to catch up.
+    /// - LogTruncated (leader only): an unclean election removed records that the reader consumed.
+    /// - OffsetNotAvailable (follower only): the reader must ask the leader, because this log may lag or be about to be truncated.
     /// </summary>
-    /// <param name="known">The leader epoch the reader acts on; none is not checked.</param>
-    /// <param name="from">The offset it wants.</param>
-    /// <param name="last">The epoch of the record before <paramref name="from"/> as the reader saw it; none is not checked.</param>
-    /// <param name="epochs">Of this replica's log.</param>
+    /// <param name="known">The leader epoch known to the reader; None skips the check.</param>
+    /// <param name="from">The fetch offset.</param>
+    /// <param name="last">The leader epoch that the reader saw for the record before <paramref name="from"/>; None skips the check.</param>
+    /// <param name="epochs">This replica's epoch history.</param>
     /// <param name="parting">
-    /// With LogTruncated: the largest epoch not above <paramref name="last"/> that this log has (none: it is empty), and its end here, at most
-    /// <paramref name="from"/>. The histories part there or before: a reader that never saw this epoch cuts to the end of its largest smaller one and asks
-    /// again (E4).
+    /// With LogTruncated, this log's largest epoch not above <paramref name="last"/> (None if the log is empty) and its end offset, capped
+    /// at <paramref name="from"/>. The logs diverge at or before that offset. A reader that never saw this epoch rewinds to the end of its
+    /// next lower one and retries (E4).
     /// </param>
     public ErrorCode ValidateReader(LeaderEpoch known, Offset from, LeaderEpoch last, IEpochHistory epochs, out EpochEnd parting)
     {
@@ -34,13 +36,13 @@ public sealed partial class PartitionReplica
 
         if (last > Epoch)
         {
-            return ErrorCode.UnknownLeaderEpoch; // the reader has seen a leadership that this node has not heard of
+            return ErrorCode.UnknownLeaderEpoch; // the reader has seen a newer epoch than this node
         }
 
         EpochEnd end = epochs.EndOffsetFor(last);
         if (end.IsUndefined)
         {
-            // All records here are of older leaderships: this log ended before the one that the reader read from wrote its first.
+            // All records here are from older epochs: this log ends before the first record of the reader's epoch.
             end = new EpochEnd(LogEnd > Offset.Zero ? epochs.EpochAt(new Offset(LogEnd.Value - 1)) : LeaderEpoch.None, LogEnd);
         }
 

@@ -3,16 +3,19 @@ using GoQueue.Core;
 namespace GoQueue.Replication;
 
 /// <content>
-/// Far behind: when whole sealed segments are shipped instead of batches fetched (ADR 0014). The leader decides to offer, after it has served the follower's
-/// position, so the follower's log is a part of its own (E6). The follower adopts a segment only where it stands and only under the leadership that offered it:
-/// within one leadership the leader's log does not change below its end, so what is adopted there is what a fetch would have brought.
+/// Decides when a lagging follower copies whole sealed segments instead of fetching batches (ADR 0014). The leader offers a segment only
+/// after validating the follower's position, so the logs do not diverge (E6). The follower installs it only at its log end and in the epoch
+/// of the offer. A leader never truncates within an epoch, so the segment equals what fetching would return.
 /// </content>
 public sealed partial class PartitionReplica
 {
-    /// <summary>Leader: whether a follower that could take this many sealed segments whole from where it stands is to take one instead of batches.</summary>
+    /// <summary>On the leader, returns whether a follower that lags by this many sealed segments should copy one.</summary>
     /// <param name="sealedAhead">Sealed segments from the follower's end on; 0 when none begins exactly there.</param>
     public bool OffersSegments(int sealedAhead) => Role == ReplicaRole.Leader && options.ShipBehindSegments is { } most && sealedAhead > most;
 
-    /// <summary>Follower: whether a segment that was offered in <paramref name="epoch"/> and begins at <paramref name="baseOffset"/> fits here now.</summary>
+    /// <summary>
+    /// On a follower, returns whether a segment offered in <paramref name="epoch"/> that starts at <paramref name="baseOffset"/> can be
+    /// installed now.
+    /// </summary>
     public bool MayAdopt(LeaderEpoch epoch, Offset baseOffset) => Role == ReplicaRole.Follower && Epoch == epoch && LogEnd == baseOffset && DurableEnd == baseOffset;
 }

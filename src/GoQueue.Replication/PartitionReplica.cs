@@ -3,20 +3,22 @@ using GoQueue.Core;
 namespace GoQueue.Replication;
 
 /// <summary>
-/// The replica protocol of one replica of one partition: who leads, what counts as held, the high watermark that follows from it, and what a
-/// follower does with its leader's answers. Pure: facts come in (a log end, a fetch, an answer, a committed change of the metadata, a monotonic
-/// time), decisions come out; it owns no log and reads no clock. One caller at a time.
+/// The replication state machine of one partition replica: role, follower progress, high watermark and fetch response handling. It takes
+/// events (log ends, fetches, responses, metadata changes, monotonic time) and returns decisions. It owns no log, reads no clock and is not
+/// thread-safe.
 /// </summary>
 /// <remarks>
 /// <code>
-/// role      enters by                                      in it
+/// role      entered by                                     operations
 /// None      construction, Stop                             nothing is served
 /// Leader    BecomeLeader(view), a higher leader epoch      LogAppended, LogBecameDurable, Fetched, ViewChanged, Tick, proposals
-/// Follower  BecomeFollower(view), a higher leader epoch    NextFetch, Answered, LogAppended, LogBecameDurable
+/// Follower  BecomeFollower(view), a higher leader epoch    NextFetch, HandleFetchResponse, LogAppended, LogBecameDurable
 /// </code>
-/// Invariants: the high watermark never decreases but for a truncation below it, which only an unclean election brings about (R7); it never
-/// passes what a member of the maximal in-sync set holds durably (R3), nor this replica's own durable end; leader epochs never go back (E1); the
-/// start that a leader tells is promised by everybody who may lead after it (ADR 0017).
+/// Invariants:
+/// - The high watermark decreases only through truncation after an unclean election (R7).
+/// - It never exceeds the durable end of this replica or of any member of the maximal ISR (R3).
+/// - Leader epochs never decrease (E1).
+/// - Every possible next leader has promised the log start that the leader reports (ADR 0017).
 /// </remarks>
 public sealed partial class PartitionReplica(NodeId self, ReplicaOptions options)
 {
@@ -27,15 +29,15 @@ public sealed partial class PartitionReplica(NodeId self, ReplicaOptions options
     /// <summary>The committed metadata it acts on.</summary>
     public PartitionView View { get; private set; } = PartitionView.Unknown;
 
-    /// <summary>Epoch of the leadership it leads or follows; none before the first.</summary>
+    /// <summary>The current leader epoch; None before the first.</summary>
     public LeaderEpoch Epoch => View.LeaderEpoch;
 
     /// <summary>Everything below is committed: held by every in-sync replica, readable, never lost.</summary>
     public Offset HighWatermark { get; private set; } = Offset.Zero;
 
     /// <summary>
-    /// What this replica counted last while it led. It outlives the leadership: one turn may count, answer for it, and end the leadership, and then the role no longer
-    /// tells that this was counted and not heard of.
+    /// The last high watermark advance that this replica computed as leader. It outlives the role, because one turn can advance,
+    /// acknowledge and lose leadership. The role then no longer shows whether the value was computed or received.
     /// </summary>
     internal CommitCount LastCount { get; private set; } = new(PartitionView.Unknown, Offset.Zero);
 
@@ -45,10 +47,10 @@ public sealed partial class PartitionReplica(NodeId self, ReplicaOptions options
     /// <summary>The offset of the next record in this replica's log.</summary>
     public Offset LogEnd { get; private set; } = Offset.Zero;
 
-    /// <summary>R1: readers see what is below it.</summary>
+    /// <summary>The offset below which readers can see records (R1).</summary>
     public Offset ReadableEnd => options.Has(DeliberateBugs.ServeAboveHighWatermark) ? LogEnd : HighWatermark;
 
-    /// <summary>Neither leads nor follows from now on: the partition is offline, or no longer of this node.</summary>
+    /// <summary>Stops leading and following, because the partition is offline or no longer assigned to this node.</summary>
     public void Stop(PartitionView view)
     {
         Take(view);
@@ -57,13 +59,13 @@ public sealed partial class PartitionReplica(NodeId self, ReplicaOptions options
         followers = [];
     }
 
-    /// <summary>The log grew; what is new is not durable yet.</summary>
+    /// <summary>Records an append that is not yet durable.</summary>
     public void LogAppended(Offset logEnd, TimeSpan now)
     {
         Invariant.Check(logEnd >= LogEnd, "a log grows between truncations", LogEnd.Value, logEnd.Value);
         foreach (FollowerProgress follower in followers)
         {
-            // R9: a member that has everything does not say so again. It was level until now, however long ago it said it.
+            // R9: a caught-up member sends no new position, so it counts as caught up until this append.
             follower.CaughtUpAt = follower.View.IsInSync && follower.DurableEnd >= LogEnd ? now : follower.CaughtUpAt;
         }
 
@@ -80,7 +82,10 @@ public sealed partial class PartitionReplica(NodeId self, ReplicaOptions options
         return Role == ReplicaRole.Leader ? AdvanceAsLeader(now) : AdvanceAsFollower();
     }
 
-    /// <summary>The log was cut, by <see cref="FollowerMove.Truncate"/>, or was emptied to begin at another offset. All of what is left is durable.</summary>
+    /// <summary>
+    /// Records that the log was truncated by <see cref="FollowerMove.Truncate"/> or emptied to restart at another offset. The remainder is
+    /// durable.
+    /// </summary>
     public void LogWasCut(Offset end)
     {
         Invariant.Check(Role != ReplicaRole.Leader, "a leader never cuts its log");
@@ -92,7 +97,10 @@ public sealed partial class PartitionReplica(NodeId self, ReplicaOptions options
         LogStart = Offset.Min(LogStart, end);
     }
 
-    /// <summary>The log was emptied and begins at <paramref name="start"/> now, where the leader's begins: everything before is committed and retired.</summary>
+    /// <summary>
+    /// Records that the log was emptied and restarts at the leader's log start, <paramref name="start"/>. All earlier records are committed
+    /// and deleted.
+    /// </summary>
     public void LogStartsOver(Offset start)
     {
         LogWasCut(start);
@@ -101,10 +109,13 @@ public sealed partial class PartitionReplica(NodeId self, ReplicaOptions options
         LogStart = start;
     }
 
-    /// <summary>What the log holds when this replica is opened: durable, by the flush of its recovery. Retention takes only what is committed.</summary>
-    /// <param name="committed">Everything below was noted to be committed; 0 when nothing was.</param>
-    /// <param name="promisedStart">What this replica promised; only what is committed is promised. Counts as far as the log goes, and from its first offset on.</param>
-    /// <param name="toldStart">Where the partition begins, as far as was noted.</param>
+    /// <summary>
+    /// Initializes the replica from its recovered and flushed log. The log start counts as committed, because retention deletes only
+    /// committed records.
+    /// </summary>
+    /// <param name="committed">The persisted high watermark; 0 if there is none.</param>
+    /// <param name="promisedStart">The persisted promised start, which is always committed. Clamped to the log's range.</param>
+    /// <param name="toldStart">The persisted log start offset.</param>
     public void Open(Offset logStart, Offset durableEnd, Offset committed, Offset promisedStart = default, Offset toldStart = default)
     {
         Invariant.Check(Role == ReplicaRole.None && LogEnd == Offset.Zero, "a replica is opened once, before it has a role");
@@ -135,7 +146,7 @@ public sealed partial class PartitionReplica(NodeId self, ReplicaOptions options
     }
 }
 
-/// <summary>What a replica is at the moment.</summary>
+/// <summary>A replica's current role.</summary>
 public enum ReplicaRole
 {
     None = 0,

@@ -2,12 +2,14 @@ using GoQueue.Core;
 
 namespace GoQueue.Replication;
 
-/// <summary>What the committed metadata says of one partition, as far as its replicas act on it. Immutable.</summary>
+/// <summary>The part of a partition's committed metadata that its replicas use. Immutable.</summary>
 /// <param name="LeaderEpoch">Raised by every change of the leader, also when the same node is elected again (E1).</param>
 /// <param name="PartitionEpoch">Raised by every change of the partition; the base of compare-and-set proposals (R6).</param>
 /// <param name="Leader">Null while the partition is offline.</param>
 /// <param name="Replicas">In order of preference.</param>
-/// <param name="MinInSyncReplicas">Below it the high watermark stands still (R2) and acks all is refused (R10). Capped by the number of replicas.</param>
+/// <param name="MinInSyncReplicas">
+/// With a smaller ISR, the high watermark does not advance (R2) and acks=all is rejected (R10). Capped by the replica count.
+/// </param>
 public sealed record PartitionView(
     LeaderEpoch LeaderEpoch,
     PartitionEpoch PartitionEpoch,
@@ -18,7 +20,7 @@ public sealed record PartitionView(
     /// <summary>Before anything is known.</summary>
     public static readonly PartitionView Unknown = new(LeaderEpoch.None, new PartitionEpoch(-1), null, [], 1);
 
-    /// <summary>What is demanded of a topic with fewer replicas than its minimum.</summary>
+    /// <summary>The minimum ISR size, capped by the replica count.</summary>
     public int EffectiveMinInSync => Math.Max(1, Math.Min(MinInSyncReplicas, Replicas.Count));
 
     public int InSyncCount
@@ -57,6 +59,6 @@ public sealed record PartitionView(
 /// <param name="IsEligible">May join the in-sync set: registered, not fenced, not being drained (R4, R6).</param>
 public readonly record struct ReplicaView(NodeId Node, BrokerEpoch BrokerEpoch, bool IsInSync, bool IsEligible)
 {
-    /// <summary>A reassignment brings it in: what it costs is bounded until it is in sync.</summary>
+    /// <summary>Whether a reassignment is adding this replica. It is throttled until it is in sync.</summary>
     public bool IsAdding { get; init; }
 }

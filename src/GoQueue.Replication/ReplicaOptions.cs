@@ -2,7 +2,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Replication;
 
-/// <summary>Limits of the replica protocol; the same on every node of a cluster for even treatment, but not for safety.</summary>
+/// <summary>Replication limits. They should match on all nodes for uniform behaviour, but safety does not depend on that.</summary>
 public sealed record ReplicaOptions
 {
     /// <summary>
@@ -12,18 +12,18 @@ public sealed record ReplicaOptions
     public TimeSpan MaxLag { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// The combined rule: a follower more than this many records behind leaves the in-sync set too, however recently it was caught up. Null, the
-    /// default, turns it off: a burst would throw out healthy followers.
+    /// An additional limit: a follower that lags by more records leaves the ISR, however recently it was caught up. Off (null) by default,
+    /// because a burst would evict healthy followers.
     /// </summary>
     public long? MaxLagRecords { get; init; }
 
     /// <summary>
-    /// A follower that stands where one of its leader's sealed segments begins, with more than this many of them to come, takes them whole instead of batch by
-    /// batch (ADR 0014). Default 2: a follower that is slow for a moment is not affected. Null turns it off.
+    /// A follower at a segment boundary that lags by more than this many sealed segments copies them whole (ADR 0014). Default 2, which
+    /// ignores brief slowness. Null disables segment transfers.
     /// </summary>
     public int? ShipBehindSegments { get; set; } = 2;
 
-    /// <summary>Pause before a change of the in-sync set is proposed again after a refusal or an unknown outcome. Default 500 ms.</summary>
+    /// <summary>Backoff before an ISR change is proposed again after a rejection or an unknown outcome. Default 500 ms.</summary>
     public TimeSpan ProposalRetry { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Set by tests only (ADR 0015).</summary>
@@ -37,6 +37,6 @@ public sealed record ReplicaOptions
         }
     }
 
-    /// <summary>Whether a bug is planted. A constant in processes that are no tests.</summary>
+    /// <summary>Returns whether a bug is injected. Constant false outside tests.</summary>
     public bool Has(DeliberateBugs bug) => DeliberateBugSwitch.IsOn && (Bugs & bug) != 0;
 }

@@ -44,7 +44,7 @@ internal sealed class Findings
     public static string Shorten(string text) =>
         text.Length <= MaxReasonLength ? text : $"{text.AsSpan(0, MaxReasonLength / 3)}...{text.AsSpan(text.Length - (MaxReasonLength / 2))}";
 
-    /// <summary>Compares two things that may contain themselves.</summary>
+    /// <summary>Compares a pair of possibly recursive schemas.</summary>
     public IReadOnlyList<string> Pair(object pair, Func<IReadOnlyList<string>> compare)
     {
         if (!results.TryAdd(pair, []))

@@ -5,23 +5,23 @@ using System.Text.Json;
 
 namespace GoQueue.Schemas;
 
-/// <summary>Schemas that are written in JSON.</summary>
+/// <summary>Parses and formats schemas written in JSON.</summary>
 internal static class JsonText
 {
     private static readonly JsonDocumentOptions Strict = new() { MaxDepth = 64, AllowDuplicateProperties = false };
     private static readonly JsonWriterOptions Compact = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true };
 
-    /// <exception cref="JsonException">It is no JSON, names something twice, or nests too deeply.</exception>
+    /// <exception cref="JsonException">The text is not JSON, has a duplicate property, or is nested too deeply.</exception>
     public static JsonElement Parse(string text)
     {
         using JsonDocument document = JsonDocument.Parse(text, Strict);
         return document.RootElement.Clone();
     }
 
-    /// <summary>Without white space.</summary>
+    /// <summary>Writes compact JSON.</summary>
     public static string Write(JsonElement value) => Write(json => value.WriteTo(json));
 
-    /// <summary>Without white space, and with the properties of each object in ordinal order.</summary>
+    /// <summary>Writes compact JSON with each object's properties in ordinal order.</summary>
     public static string WriteSorted(JsonElement value) => Write(json => WriteSorted(value, json));
 
     public static string Write(Action<Utf8JsonWriter> write)

@@ -4,8 +4,8 @@ using System.Text;
 namespace GoQueue.Schemas;
 
 /// <summary>
-/// One check of one payload, and what it found: a path and a reason. Reused by its thread, so that what fits costs no memory. How much may be done is bounded, because alternatives inside alternatives
-/// would let a small payload keep a processor busy for ever.
+/// The state and result of one payload validation. Each thread reuses an instance, so valid payloads cause no allocation. The work is
+/// bounded, because nested alternatives could let a small payload occupy a CPU indefinitely.
 /// </summary>
 public sealed class PayloadCheck
 {
@@ -24,10 +24,10 @@ public sealed class PayloadCheck
     {
     }
 
-    /// <summary>What does not fit; only after a check that failed.</summary>
+    /// <summary>The error message. Valid only after a failed validation.</summary>
     public string Reason { get; private set; } = string.Empty;
 
-    /// <summary>Where, as a JSON pointer.</summary>
+    /// <summary>The location of the error, as a JSON pointer.</summary>
     public string Path => path.Count == 0 ? "/" : string.Concat(PathSegments.Select(static part => "/" + part));
 
     internal IEnumerable<string> PathSegments => Enumerable.Reverse(path);
@@ -40,10 +40,10 @@ public sealed class PayloadCheck
 
     internal bool HasGivenUp { get; private set; }
 
-    /// <summary>False inside alternatives, where a failure decides nothing yet.</summary>
+    /// <summary>False inside alternatives, where a failure is not yet final.</summary>
     internal bool IsReporting { get; set; }
 
-    /// <summary>That of this thread, ready for a payload of so many bytes.</summary>
+    /// <summary>Returns this thread's instance, reset for a payload of the given size.</summary>
     internal static PayloadCheck Begin(int payloadLength)
     {
         PayloadCheck check = kept ??= new PayloadCheck();
@@ -73,7 +73,7 @@ public sealed class PayloadCheck
         return Reason;
     }
 
-    /// <summary>Always false.</summary>
+    /// <summary>Records an error. Always returns false.</summary>
     internal bool Fail(string reason)
     {
         if (IsReporting && !HasGivenUp)
@@ -84,7 +84,9 @@ public sealed class PayloadCheck
         return false;
     }
 
-    /// <summary>Nobody will know whether the payload fits, so it does not, also where an alternative that fails would be fine. Always false.</summary>
+    /// <summary>
+    /// Aborts validation. The payload counts as invalid, even inside an alternative that is allowed to fail. Always returns false.
+    /// </summary>
     internal bool GiveUp(string reason)
     {
         Reason = HasGivenUp ? Reason : reason;
@@ -92,7 +94,7 @@ public sealed class PayloadCheck
         return false;
     }
 
-    /// <summary>On the way out of a failure. Always false.</summary>
+    /// <summary>Adds a path segment while unwinding from an error. Always returns false.</summary>
     internal bool At(string part)
     {
         if (IsReporting)

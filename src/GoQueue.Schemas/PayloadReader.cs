@@ -3,7 +3,7 @@ using System.Text.Unicode;
 
 namespace GoQueue.Schemas;
 
-/// <summary>Reads the numbers and lengths that binary formats share, and never beyond the payload.</summary>
+/// <summary>A bounds-checked reader for the numbers and lengths that binary formats share.</summary>
 internal ref struct PayloadReader(ReadOnlySpan<byte> payload, PayloadCheck check)
 {
     public PayloadCheck Check { get; } = check;
@@ -28,7 +28,7 @@ internal ref struct PayloadReader(ReadOnlySpan<byte> payload, PayloadCheck check
         return Check.Fail("a number is truncated or too long");
     }
 
-    /// <summary>With the sign in the lowest bit.</summary>
+    /// <summary>Reads a varint with the sign in the lowest bit.</summary>
     public bool TryReadZigzag(out long value)
     {
         bool isThere = TryReadVarint(out ulong coded);

@@ -6,13 +6,13 @@ using GoQueue.Core;
 
 namespace GoQueue.Schemas;
 
-/// <summary>A schema that was understood. Immutable; any thread may use it.</summary>
+/// <summary>A parsed schema. Immutable and thread-safe.</summary>
 public abstract class SchemaDocument
 {
     private readonly long lengthWithReferences;
 
-    /// <param name="text">To be kept and shown.</param>
-    /// <param name="canonical">The same for texts that differ only in how they are laid out.</param>
+    /// <param name="text">The text to store and display.</param>
+    /// <param name="canonical">A form that is identical for texts that differ only in formatting.</param>
     private protected SchemaDocument(SchemaSource source, string text, string canonical)
     {
         Type = source.Type;
@@ -31,13 +31,16 @@ public abstract class SchemaDocument
 
     public string Text { get; }
 
-    /// <summary>The same for the same schema with the same references, wherever it is computed.</summary>
+    /// <summary>A deterministic hash of the schema and its references.</summary>
     public Guid Fingerprint { get; }
 
-    /// <summary>In the form that programs rather than people read; the text where there is no other.</summary>
+    /// <summary>The machine-readable form, or the text if there is no such form.</summary>
     public virtual string Serialized => Text;
 
-    /// <summary>Why this schema cannot read some of what is written with another one, at most <see cref="Findings.MaxCount"/> reasons; empty when it can read all (S1).</summary>
+    /// <summary>
+    /// Returns up to <see cref="Findings.MaxCount"/> reasons why this schema cannot read data written with another. Empty if it can read
+    /// all such data (S1).
+    /// </summary>
     public IReadOnlyList<string> WhyCannotRead(SchemaDocument writer)
     {
         try
@@ -55,7 +58,10 @@ public abstract class SchemaDocument
         }
     }
 
-    /// <summary>Null when the payload fits; else what does not, which is good until the next check of this thread. Never throws, and its work is bounded, whatever the bytes are.</summary>
+    /// <summary>
+    /// Validates a payload. Returns null if it is valid; otherwise an error that is usable until this thread's next validation. Never
+    /// throws, and does bounded work for any input.
+    /// </summary>
     /// <param name="isFramed">The payload follows a <see cref="SchemaFrame"/>, where Protobuf names the message type first.</param>
     public PayloadCheck? WhyNot(ReadOnlySpan<byte> payload, bool isFramed)
     {
@@ -63,7 +69,7 @@ public abstract class SchemaDocument
         return Fits(payload, isFramed, check) && !check.HasGivenUp ? null : check;
     }
 
-    /// <summary>The payload, which fits, as JSON.</summary>
+    /// <summary>Renders a valid payload as JSON.</summary>
     public abstract string ToJson(ReadOnlyMemory<byte> payload, bool isFramed);
 
     /// <summary>

@@ -2,12 +2,15 @@ using System.Buffers.Binary;
 
 namespace GoQueue.Schemas;
 
-/// <summary>How messages say which schema they were written with: a zero byte and the id in four, big-endian, before the payload (S7).</summary>
+/// <summary>The prefix that identifies a message's schema: a zero byte and a four-byte big-endian schema ID (S7).</summary>
 public static class SchemaFrame
 {
     public const int PrefixLength = 5;
 
-    /// <summary>False when the value does not begin like that; any bytes may, so the id can be of a schema that there is not.</summary>
+    /// <summary>
+    /// Reads the schema ID. Returns false if the value has no such prefix. Arbitrary bytes can look like a prefix, so the schema may not
+    /// exist.
+    /// </summary>
     public static bool TryRead(ReadOnlySpan<byte> value, out int id)
     {
         bool isFramed = value.Length >= PrefixLength && value[0] == 0;

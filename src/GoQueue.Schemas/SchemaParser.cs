@@ -8,13 +8,13 @@ namespace GoQueue.Schemas;
 
 public static class SchemaParser
 {
-    /// <summary>Longest text. What is longer is refused before anybody looks at it.</summary>
+    /// <summary>The maximum schema length. Longer text is rejected before parsing.</summary>
     public const int MaxTextLength = 1 << 20;
 
     private static readonly char[] Padding = ['\uFEFF', ' ', '\t', '\r', '\n'];
 
     /// <summary>Codes: <see cref="ErrorCode.InvalidSchema"/>, <see cref="ErrorCode.SchemaTooLarge"/>.</summary>
-    /// <param name="isNormalized">The order of properties does not make another schema.</param>
+    /// <param name="isNormalized">Whether schemas that differ only in property order count as identical.</param>
     public static Result<SchemaDocument> Parse(SchemaSource source, bool isNormalized = false) => Parse(source, isNormalized, isStored: false);
 
     /// <summary>
@@ -55,7 +55,7 @@ public static class SchemaParser
         }
         catch (Exception wrong) when (wrong is not (InvariantViolationException or OutOfMemoryException))
         {
-            // The libraries do not say which exceptions they throw for what people write.
+            // The libraries do not document which exceptions they throw for invalid input.
             return Invalid(source.Type, wrong.Message);
         }
     }

@@ -2,10 +2,10 @@ using GoQueue.Core;
 
 namespace GoQueue.Schemas;
 
-/// <summary>A schema as somebody wrote it, with everything it builds on: nothing is fetched from anywhere.</summary>
+/// <summary>A schema's source text with all its references. Nothing is fetched externally.</summary>
 public sealed record SchemaSource(SchemaType Type, string Text, IReadOnlyList<ReferencedSchema> References)
 {
-    /// <summary>What it builds on, directly or not, each once and before its users.</summary>
+    /// <summary>Returns the distinct transitive references in dependency order.</summary>
     internal IEnumerable<ReferencedSchema> Closure()
     {
         HashSet<(string, int)> seen = [];

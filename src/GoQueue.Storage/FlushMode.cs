@@ -1,14 +1,14 @@
 namespace GoQueue.Storage;
 
-/// <summary>When appended data is flushed to the device.</summary>
+/// <summary>When appended data is fsynced.</summary>
 public enum FlushMode
 {
     /// <summary>Before it counts towards an acknowledgement (the default).</summary>
     Flush = 0,
 
-    /// <summary>Every flush interval; an acknowledgement may be lost with the power.</summary>
+    /// <summary>At every flush interval. A power failure can lose acknowledged records.</summary>
     Interval = 1,
 
-    /// <summary>When the operating system likes.</summary>
+    /// <summary>At the discretion of the operating system.</summary>
     None = 2,
 }

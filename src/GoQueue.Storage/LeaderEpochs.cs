@@ -9,8 +9,8 @@ namespace GoQueue.Storage;
 public readonly record struct EpochStart(LeaderEpoch Epoch, Offset StartOffset);
 
 /// <summary>
-/// The durable list of (epoch, start offset) of one partition (docs/rules.md E1, E3, E5). Monotonic in both: an entry that contradicts the tail
-/// replaces it. Changed by the log's writer only; look-ups run on any thread against an immutable copy.
+/// A partition's durable list of leader epochs and their start offsets (docs/rules.md E1, E3, E5). Both values increase; a conflicting new
+/// entry replaces the tail. Only the log's writer changes the list. Lookups are thread-safe and use an immutable copy.
 /// </summary>
 public sealed class LeaderEpochs
 {
@@ -34,9 +34,9 @@ public sealed class LeaderEpochs
     public LeaderEpoch Latest => Volatile.Read(ref entries) is [.., EpochStart last] ? last.Epoch : LeaderEpoch.None;
 
     /// <summary>
-    /// E3: the largest known epoch not above <paramref name="epoch"/> with its end offset, which is the start of the next larger epoch or
-    /// <paramref name="logEnd"/>. Older than everything kept: that epoch with the start of the first kept one. Newer than everything
-    /// known, or nothing known: none.
+    /// Returns the largest known epoch at or below <paramref name="epoch"/> and its end offset, which is the next epoch's start or
+    /// <paramref name="logEnd"/> (E3). For an epoch older than all retained ones, returns that epoch with the first retained start offset.
+    /// Returns None if the epoch is newer than all known ones or the list is empty.
     /// </summary>
     public EpochStart EndOffsetFor(LeaderEpoch epoch, Offset logEnd)
     {
@@ -81,8 +81,8 @@ public sealed class LeaderEpochs
     }
 
     /// <summary>
-    /// E5: notes that <paramref name="epoch"/> starts at <paramref name="start"/>; tail entries that contradict it are dropped. Durable when
-    /// it returns. Nothing changes when the epoch is the latest already and starts no later.
+    /// Durably records that <paramref name="epoch"/> starts at <paramref name="start"/>, and drops conflicting tail entries (E5). A no-op
+    /// if the epoch is already the latest and starts no later.
     /// </summary>
     /// <exception cref="DiskFullException">Nothing changed.</exception>
     public void Assign(LeaderEpoch epoch, Offset start)
@@ -101,8 +101,8 @@ public sealed class LeaderEpochs
     }
 
     /// <summary>
-    /// E5, at a follower: a batch of <paramref name="epoch"/> is about to stand at <paramref name="start"/>. Larger epochs that begin there or behind are
-    /// leaderships that never wrote a record; they go. Durable when it returns.
+    /// Called before a follower appends a batch of <paramref name="epoch"/> at <paramref name="start"/>. Durably removes higher epochs that
+    /// start at or after that offset, because they contain no records (E5).
     /// </summary>
     internal void DropContradicting(LeaderEpoch epoch, Offset start)
     {
@@ -124,7 +124,7 @@ public sealed class LeaderEpochs
         return new LeaderEpochs(directory, parsed ?? []);
     }
 
-    /// <summary>Null when the payload breaks a rule of the list.</summary>
+    /// <summary>Parses the list. Returns null if it is malformed or not increasing.</summary>
     internal static EpochStart[]? Parse(ReadOnlySpan<byte> payload)
     {
         if (payload.Length < 4)
@@ -156,7 +156,9 @@ public sealed class LeaderEpochs
         return parsed;
     }
 
-    /// <summary>E8: forgets epochs that start behind the end. An epoch that starts exactly there is a leadership without a record yet, and stays.</summary>
+    /// <summary>
+    /// Removes epochs that start after the log end (E8). An epoch that starts exactly at the end has no records yet and is kept.
+    /// </summary>
     internal void TruncateTo(Offset end)
     {
         EpochStart[] kept = Array.FindAll(entries, entry => entry.StartOffset <= end);
@@ -167,9 +169,12 @@ public sealed class LeaderEpochs
     }
 
     /// <summary>
-    /// After retention: entries wholly below the record before the start go; the one of that record stays as it is. A follower that stands at the start is judged by it:
-    /// 1. records of epoch 7 from 45 on are at one follower only; 2. the leader of epoch 8 writes others there, they are committed and retired, its log begins at 48; 3. the follower
-    /// asks from 48 on, behind a record of epoch 7. "Epoch 7 ended at 48, or before" would let it keep what was never committed; it ended at 45.
+    /// After retention, removes entries older than the epoch of the record just before the log start. That epoch's entry stays unchanged,
+    /// because it is needed to detect divergence in a follower at the log start:
+    /// 1. Only one follower has records of epoch 7 from offset 45 on.
+    /// 2. The leader of epoch 8 writes different records there. They are committed and expire, so its log starts at 48.
+    /// 3. The follower fetches from 48 with last epoch 7. The leader must respond that epoch 7 ended at 45; "48 or earlier" would let the
+    ///    follower keep records that were never committed.
     /// </summary>
     internal void RaiseStart(Offset start)
     {
@@ -181,7 +186,7 @@ public sealed class LeaderEpochs
         }
     }
 
-    /// <summary>In the directory of a log that is about to begin behind records of this epoch. Durable when it returns.</summary>
+    /// <summary>Durably writes the initial list for a log that will start after records of the given epoch.</summary>
     internal static void Begin(LogFolder directory, EpochStart before) => new LeaderEpochs(directory, []).Store([before]);
 
     private void Store(EpochStart[] next)

@@ -28,8 +28,10 @@ public sealed partial class PartitionLog
     /// </summary>
     /// <param name="batches">At least one; each buffer is one batch with base offset and leader epoch set.</param>
     /// <param name="now">Wall-clock time, for rolling by age.</param>
-    /// <exception cref="DiskFullException">No room: nothing was appended by the failing write, the log goes on when there is room again.</exception>
-    /// <exception cref="DamagedLogException">The file was cut short by something else; <see cref="IsFailed"/> is true from now on.</exception>
+    /// <exception cref="DiskFullException">
+    /// The disk is full. The failing write appended nothing, and the log is usable again once space is free.
+    /// </exception>
+    /// <exception cref="DamagedLogException">The file was truncated externally; <see cref="IsFailed"/> is now true.</exception>
     /// <exception cref="IOException">The disk failed; <see cref="IsFailed"/> is true from now on.</exception>
     public void Append(ReadOnlySpan<SharedBuffer> batches, UnixMillis now)
     {
@@ -50,13 +52,15 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// Appends what a leader sent: whole batches one after the other, stamped by leaders, from <see cref="EndOffset"/> on. Gaps are those of a leader's
-    /// compaction. E5: epochs noted at the end of this log without a record give way to what the batches say. Nobody reads at a follower, so its tail cache is
-    /// empty, and the buffer is free for the next answer.
+    /// Appends stamped batches from the leader, starting at <see cref="EndOffset"/>. The leader's compaction may have left offset gaps. The
+    /// batches override any empty epochs at the end of this log (E5). Followers serve no reads, so the tail cache stays empty and the
+    /// buffer can be reused for the next response.
     /// </summary>
-    /// <param name="run">Checked by the caller: structure, checksums, offsets and epochs that do not go back.</param>
+    /// <param name="run">
+    /// The batches. The caller has validated their structure and checksums, and that offsets and epochs never decrease.
+    /// </param>
     /// <param name="now">Wall-clock time, for rolling by age.</param>
-    /// <exception cref="DiskFullException">No room: nothing was appended by the failing write.</exception>
+    /// <exception cref="DiskFullException">The disk is full. The failing write appended nothing.</exception>
     /// <exception cref="IOException">The disk failed; <see cref="IsFailed"/> is true from now on.</exception>
     public void AppendReplicated(BufferSlice run, UnixMillis now)
     {
@@ -77,7 +81,7 @@ public sealed partial class PartitionLog
         CheckSequence(EndOffset, mayHaveGaps: true);
         if (hasGaps && expected > GapsBelow)
         {
-            // Durable first: recovery takes a gap above this for damage.
+            // Persist this first: recovery treats a gap above this offset as corruption.
             (CleanerState.Load(directory) with { GapsBelow = expected }).Store(directory);
             NoteGaps(expected);
         }
@@ -87,10 +91,10 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// E5, for a log whose every epoch begins with a record: what is appended next is of <paramref name="epoch"/>, so larger epochs that begin at the end have
-    /// lost their records to a truncation and go. Durable when it returns.
+    /// Durably removes epochs above <paramref name="epoch"/> that start at the log end, before an append in that epoch (E5). For logs in
+    /// which every epoch starts with a record, so such epochs must have been emptied by a truncation.
     /// </summary>
-    /// <exception cref="DiskFullException">No room; nothing changed.</exception>
+    /// <exception cref="DiskFullException">The disk is full. Nothing changed.</exception>
     public void ForgetEpochsAbove(LeaderEpoch epoch)
     {
         CheckUsable();
@@ -121,15 +125,20 @@ public sealed partial class PartitionLog
         }
     }
 
-    /// <summary>True when a retired segment waits to be made into the next one: see <see cref="PrepareSpare"/>. Writer only.</summary>
+    /// <summary>True if a retired segment is waiting to be recycled by <see cref="PrepareSpare"/>. Writer only.</summary>
     public bool WantsSpare => options.RecycleSegments && spare.CanPrepare;
 
-    /// <summary>Fills a retired segment with zeros, to become the next one, beside the writer (ADR 0006). Blocks on the disk; failing is harmless.</summary>
+    /// <summary>
+    /// Zero-fills a retired segment for reuse as the next one, concurrently with the writer (ADR 0006). Blocks on disk I/O. A failure is
+    /// harmless.
+    /// </summary>
     public void PrepareSpare() => spare.Prepare(options.SegmentBytes + SegmentHeader.Size, () => PieceBytes);
 
     /// <summary>Flushes what was appended; then <see cref="FlushedOffset"/> equals <see cref="EndOffset"/>.</summary>
-    /// <exception cref="FlushFailedException">The log has failed for good; what the device holds is unknown.</exception>
-    /// <exception cref="DamagedLogException">The file was cut short by something else: nothing more counts as flushed, and the log has failed.</exception>
+    /// <exception cref="FlushFailedException">The log has failed, and the content on disk is unknown.</exception>
+    /// <exception cref="DamagedLogException">
+    /// The file was truncated externally. The flushed offset does not advance, and the log has failed.
+    /// </exception>
     public void Flush()
     {
         CheckUsable();
@@ -170,7 +179,10 @@ public sealed partial class PartitionLog
         }
     }
 
-    /// <summary>How many batches fit the active segment and the unflushed window, after rolling or flushing to make room for at least one.</summary>
+    /// <summary>
+    /// Returns how many batches fit the active segment and the unflushed window. Rolls or flushes first if necessary, so that at least one
+    /// fits.
+    /// </summary>
     private int TakeForOneWrite(ReadOnlySpan<BufferSlice> batches, UnixMillis now)
     {
         Segment active = Active;
@@ -217,7 +229,8 @@ public sealed partial class PartitionLog
                 Epochs.Assign(header.LeaderEpoch, header.BaseOffset);
             }
 
-            bool isNext = batch.Buffer == part.Buffer && batch.Start == part.Start + part.Length; // neighbours in one buffer are one part of the write
+            // Adjacent batches in one buffer become one element of the vector.
+            bool isNext = batch.Buffer == part.Buffer && batch.Start == part.Start + part.Length;
             if (!isNext)
             {
                 writeVector.Add(part.Memory);
@@ -230,7 +243,7 @@ public sealed partial class PartitionLog
 
         writeVector.Add(part.Memory);
 
-        RequireWhole(active); // a write beyond the end of a file that was cut would leave a hole of zeros, and nothing would show it
+        RequireWhole(active); // Writing past the end of a truncated file would leave an undetected hole of zeros.
         Reserve(active, active.Size + bytes);
         try
         {
@@ -245,8 +258,7 @@ public sealed partial class PartitionLog
         }
         catch (DiskFullException)
         {
-            // A part may have been written. Cutting it away leaves zeros behind the end again, so that a later, shorter write cannot be
-            // followed by what looks like a batch.
+            // Truncate any partial write, so that a later, shorter write is followed by zeros and not by bytes that look like a batch.
             active.File.SetLength(active.Size);
             active.ReservedSize = active.Size;
             throw;
@@ -289,7 +301,8 @@ public sealed partial class PartitionLog
             return;
         }
 
-        long grown = Math.Max(active.ReservedSize, segments.Length > 1 ? segments[^2].Size : 0); // what follows a large segment becomes large
+        // A segment that follows a large one will probably be large too.
+        long grown = Math.Max(active.ReservedSize, segments.Length > 1 ? segments[^2].Size : 0);
         long step = Math.Clamp(grown, Math.Min(FirstReserveBytes, options.ReserveBytes), options.ReserveBytes);
         long target = Math.Max(needed, Math.Min(active.ReservedSize + step, Math.Max(options.SegmentBytes, needed)));
         try
@@ -298,7 +311,7 @@ public sealed partial class PartitionLog
         }
         catch (DiskFullException) when (target > needed)
         {
-            active.File.Reserve(needed); // the last bit of room still serves
+            active.File.Reserve(needed); // Use the last free space, even if a full step does not fit.
             target = needed;
         }
 
@@ -317,19 +330,19 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// Begins the next segment at the end offset. Order: everything in the old one is flushed before the new name appears, so that only the last segment
-    /// found at start can have a torn tail. The rest is done beside the writer: see <see cref="FinishRoll"/>.
+    /// Starts a new segment at the end offset. The old one is flushed before the new file appears, so only the last segment can have a torn
+    /// tail. <see cref="FinishRoll"/> does the rest in the background.
     /// </summary>
     private void Roll()
     {
-        RequireRollFinished(); // it was long ago, unless the disk is very slow: at most one roll is unfinished
+        RequireRollFinished(); // At most one roll may be unfinished. This waits only on a very slow disk.
         Segment sealing = Active;
         if (unflushedBytes > 0)
         {
             FlushActive();
         }
 
-        Segment next = Segment.Create(directory, EndOffset, spare, sealing); // may find the disk full; the old one then stays the active one
+        Segment next = Segment.Create(directory, EndOffset, spare, sealing); // If the disk is full, the old segment stays active.
         sealing.AddTime(EndOffset);
         sealing.End = next.BaseOffset;
         bytesSinceIndexEntry = 0;
@@ -351,11 +364,14 @@ public sealed partial class PartitionLog
         }
         catch (DiskFullException)
         {
-            // Only on file systems that copy on write. The older checkpoint stays true; the next flush tries again.
+            // Possible only on copy-on-write file systems. The previous checkpoint remains valid, and the next flush retries.
         }
     }
 
-    /// <summary>Rule 8: the marker is durably gone before the log changes, so that a later crash is not taken for a clean stop.</summary>
+    /// <summary>
+    /// Durably removes the clean-shutdown marker before the log changes, so that a later crash is not mistaken for a clean shutdown
+    /// (storage rule 8).
+    /// </summary>
     private void RemoveCleanMarker()
     {
         if (hasCleanMarker)
@@ -377,7 +393,7 @@ public sealed partial class PartitionLog
         {
             RequireRollFinished();
             Segment active = Active;
-            RequireWhole(active); // cutting a file that is shorter would fill it up with zeros
+            RequireWhole(active); // SetLength would pad an externally truncated file with zeros.
             active.File.SetLength(active.Size);
             active.ReservedSize = active.Size;
             FlushActive();
@@ -386,11 +402,11 @@ public sealed partial class PartitionLog
         }
         catch (DiskFullException)
         {
-            // No room for the marker: everything is flushed, the next start just verifies the tail.
+            // No disk space for the marker. Everything is flushed, so the next startup only verifies the tail.
         }
         catch (DamagedLogException)
         {
-            // No marker: the next start looks what is there.
+            // Write no marker, so that the next startup runs recovery.
         }
     }
 }

@@ -6,9 +6,9 @@ using GoQueue.Storage.Segments;
 namespace GoQueue.Storage;
 
 /// <content>
-/// What a roll leaves to be done beside the writer: the sealed segment is cut to its size, its indexes are flushed, then the checkpoint moves into the new
-/// segment; a snapshot of the fold is written. None of it makes a record durable, so no append waits for it. The checkpoint stays in the sealed segment until
-/// the segment is complete: after a crash recovery scans it to its end and does the rest (docs/internals/segment.md).
+/// Background work after a roll: trim the sealed segment, flush its indexes, move the checkpoint to the new segment and write a state
+/// snapshot. None of this makes a record durable, so appends do not wait for it. The checkpoint stays in the sealed segment until that is
+/// complete; after a crash, recovery scans the segment and finishes the work (docs/internals/segment.md).
 /// </content>
 public sealed partial class PartitionLog
 {
@@ -16,12 +16,12 @@ public sealed partial class PartitionLog
     private Segment? unsealed;
     private UnsavedState? unsavedState;
 
-    /// <summary>True after a roll or <see cref="WriteStateBeside"/>, until <see cref="FinishRoll"/> is through. Any thread.</summary>
+    /// <summary>True after a roll or <see cref="WriteStateBeside"/>, until <see cref="FinishRoll"/> completes. Thread-safe.</summary>
     public bool HasWorkBeside => Volatile.Read(ref unsealed) is not null || Volatile.Read(ref unsavedState) is not null;
 
     /// <summary>
-    /// Does what the last roll left. Meant for a thread beside the writer's; the writer calls it too where it needs the work done (the next roll, truncation,
-    /// retention, close), so at most one segment and one snapshot wait. Blocks on the disk.
+    /// Completes the last roll, normally on a background thread. The writer also calls it before the next roll, truncation, retention or
+    /// close, so at most one segment and one snapshot are pending. Blocks on disk I/O.
     /// </summary>
     /// <exception cref="IOException">The disk failed; <see cref="IsFailed"/> is true from now on.</exception>
     public void FinishRoll()
@@ -40,7 +40,7 @@ public sealed partial class PartitionLog
             }
             catch (DiskFullException)
             {
-                // Nothing that counts is lost. What was not sealed is tried again; recovery would do it as well.
+                // No data is lost. Sealing is retried later, or by recovery.
             }
             catch (IOException cause)
             {
@@ -51,11 +51,12 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// As <see cref="WriteState(ReadOnlySpan{byte}, Offset)"/>, but written by <see cref="FinishRoll"/>. The snapshot speaks of flushed records only: the caller has flushed. One that still
-    /// waits gives way. Without room there is none.
+    /// Like <see cref="WriteState(ReadOnlySpan{byte}, Offset)"/>, but defers the write to <see cref="FinishRoll"/>. The caller must flush
+    /// first, because a snapshot may cover only flushed records. Replaces any pending snapshot. The snapshot is skipped if the disk is
+    /// full.
     /// </summary>
-    /// <param name="state">Called then, on that thread, at most once.</param>
-    /// <param name="committed">As there.</param>
+    /// <param name="state">Serializes the state. Called at most once, on the thread that writes the snapshot.</param>
+    /// <param name="committed">As for <c>WriteState</c>.</param>
     public void WriteStateBeside(Func<ReadOnlyMemory<byte>> state, Offset committed)
     {
         CheckUsable();
@@ -63,7 +64,9 @@ public sealed partial class PartitionLog
         Volatile.Write(ref unsavedState, new UnsavedState(EndOffset, state, committed));
     }
 
-    /// <summary>The order is that of the promises: a checkpoint in the next segment says that this one needs no scan.</summary>
+    /// <summary>
+    /// Seals the previous segment. The checkpoint moves last, because a checkpoint in the next segment means that this one needs no scan.
+    /// </summary>
     private void Seal()
     {
         if (unsealed is not { } segment)
@@ -73,7 +76,7 @@ public sealed partial class PartitionLog
 
         if (!segment.File.IsOwn())
         {
-            NoteDamage(segment.BaseOffset); // another log's bytes stand in it since it was begun
+            NoteDamage(segment.BaseOffset); // The file has been overwritten with another log's data.
         }
 
         if (segment.File.Reaches(segment.Size))
@@ -82,13 +85,13 @@ public sealed partial class PartitionLog
         }
         else
         {
-            NoteDamage(FindLoss(segment)); // cut by something else since its last flush; made longer it would have zeros there, and show it less
+            NoteDamage(FindLoss(segment)); // Truncated externally since its last flush. Extending it with zeros would obscure the loss.
         }
 
         segment.File.Flush();
         segment.Offsets.SaveDurably();
         segment.Times.SaveDurably();
-        directory.Sync(); // the names of the indexes
+        directory.Sync(); // Makes the index file names durable.
         segment.Offsets.Unload();
         segment.Times.Unload();
         try
@@ -98,14 +101,17 @@ public sealed partial class PartitionLog
         }
         catch (DiskFullException)
         {
-            // Only on file systems that copy on write. The older checkpoint stays true; the writer's next one passes over this segment too.
+            // Possible only on copy-on-write file systems. The previous checkpoint remains valid, and the writer's next one covers this
+            // segment too.
         }
 
-        Volatile.Write(ref unsealed, null); // last: from here on the checkpoint is the writer's again
+        Volatile.Write(ref unsealed, null); // Must be last: it returns ownership of the checkpoint to the writer.
     }
 
-    /// <summary>Writer only, before what a half-sealed segment must not meet.</summary>
-    /// <exception cref="DiskFullException">The segment could not be cut: possible only on file systems that copy on write.</exception>
+    /// <summary>Finishes the last roll before an operation that cannot handle a partly sealed segment. Writer only.</summary>
+    /// <exception cref="DiskFullException">
+    /// The segment could not be trimmed, which is possible only on copy-on-write file systems.
+    /// </exception>
     private void RequireRollFinished()
     {
         FinishRoll();
@@ -125,7 +131,7 @@ public sealed partial class PartitionLog
             }
             catch (DiskFullException)
             {
-                // what is known is less, and true
+                // The stored committed end is still a valid lower bound.
             }
 
             StateFiles.Write(directory, state.At, state.Write().Span, options.StateSnapshots, CommittedEnd);

@@ -6,7 +6,7 @@ using GoQueue.Storage.Segments;
 
 namespace GoQueue.Storage;
 
-/// <content>What compaction needs of the log.</content>
+/// <content>Log operations used by compaction.</content>
 public sealed partial class PartitionLog
 {
     internal LogFolder Directory => directory;
@@ -15,7 +15,7 @@ public sealed partial class PartitionLog
 
     internal int SegmentBytes => options.SegmentBytes;
 
-    /// <summary>Changes with every truncation; work begun before one is void.</summary>
+    /// <summary>Incremented by every truncation, which invalidates any work started before it.</summary>
     internal int Truncations => Volatile.Read(ref truncations);
 
     internal Segment[] AllSegments() => Volatile.Read(ref segments);
@@ -28,7 +28,7 @@ public sealed partial class PartitionLog
         return Array.FindAll(Volatile.Read(ref segments), segment => !segment.End.IsNone && segment.End <= limit);
     }
 
-    /// <summary>Readers accept gaps below it from now on; durable in the cleaner's state already.</summary>
+    /// <summary>Lets readers accept gaps below the offset. The value must already be durable in the cleaner state.</summary>
     internal void NoteGaps(Offset below) => Volatile.Write(ref gapsBelow, Math.Max(gapsBelow, below.Value));
 
     /// <summary>Writer only: see <see cref="LogCleaner.Swap"/>. False when a source is no longer part of the log.</summary>
@@ -52,7 +52,7 @@ public sealed partial class PartitionLog
             writer.Sources.ForEach(source => source.Pin());
             CleanerSwap.MoveFiles(directory, sources);
             Volatile.Write(ref segments, [.. segments[..first], compacted, .. segments[(first + count)..]]);
-            cache.DropBelow(compacted.End); // it holds what was compacted away
+            cache.DropBelow(compacted.End); // The cache still holds the records that compaction removed.
             writer.Sources.ForEach(source => source.Release());
             compacted.Offsets.SaveDurably();
             compacted.Times.SaveDurably();

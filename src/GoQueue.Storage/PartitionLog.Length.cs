@@ -7,14 +7,14 @@ using GoQueue.Storage.Segments;
 namespace GoQueue.Storage;
 
 /// <content>
-/// The length of the file that is being written is looked at before every write and after every flush, before the flush counts: something else may have cut it (an
-/// operator, the repair of a file system), and a write at our own offset would leave a hole of zeros that nobody meets for long. Other files: sealed segments are covered by
-/// reads and the scrub, index files are hints.
+/// Detects external truncation of the active segment, for example by an operator or a file system repair. The length is checked before
+/// every write, and after every flush before it counts. Otherwise a write would leave a hole of zeros that could go unnoticed for a long
+/// time. Reads and scrubbing cover sealed segments; index files are only hints.
 /// </content>
 public sealed partial class PartitionLog
 {
-    /// <summary>Writer only: looks whether the file that is being written is still as long as this log made it. Cheap; for logs that nobody writes to.</summary>
-    /// <exception cref="DamagedLogException">It is not, and data is lost; <see cref="IsFailed"/> is true from now on.</exception>
+    /// <summary>Checks that the active segment has not been truncated externally. Cheap; intended for idle logs. Writer only.</summary>
+    /// <exception cref="DamagedLogException">The file was truncated and data is lost; <see cref="IsFailed"/> is now true.</exception>
     public void CheckLength()
     {
         CheckUsable();
@@ -37,7 +37,7 @@ public sealed partial class PartitionLog
             return;
         }
 
-        // Only the reserved room may be gone. The length alone does not tell: a write that raced with the cut made the file longer again.
+        // Perhaps only preallocated space was lost. The length is not conclusive, because a racing write may have extended the file again.
         Offset lost = FindLoss(segment);
         if (lost.IsNone && segment.File.Reaches(segment.Size))
         {
@@ -57,7 +57,7 @@ public sealed partial class PartitionLog
                 $"its file was truncated to {segment.File.Length} bytes of batches, but {segment.Size} were written");
     }
 
-    /// <summary>The offset of the first batch that is not whole in the file; none when all of them are. Reads the segment up to there.</summary>
+    /// <summary>Scans the segment and returns the offset of the first batch that is not intact; None if all are.</summary>
     private static Offset FindLoss(Segment segment)
     {
         Offset next = segment.BaseOffset;
@@ -72,15 +72,15 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// Tells the next opening how far the log went: by a checkpoint that is true but for its position, the length that the file should have, which no file reaches that was cut. So all of
-    /// the segment is verified, and what is lost below the end is marked, also where a write behind the cut made the file longer again. Without it the loss would be found as well, or be
-    /// taken for a torn tail.
+    /// Records the log's true end for the next recovery. The checkpoint's position is set to the expected file length, which a truncated
+    /// file cannot reach. Recovery then verifies the whole segment and marks the lost range, even if a later write extended the file again.
+    /// Without this, the loss might be mistaken for a torn tail.
     /// </summary>
     private void NoteLoss(Segment active)
     {
         try
         {
-            FinishRoll(); // the checkpoint passes no segment that is not complete
+            FinishRoll(); // The checkpoint must not pass an unsealed segment.
             if (Volatile.Read(ref unsealed) is null)
             {
                 checkpoint.Write(new CheckpointEntry(FlushedOffset, active.BaseOffset, active.ReservedSize, options.UnflushedWindowBytes));
@@ -88,7 +88,7 @@ public sealed partial class PartitionLog
         }
         catch (IOException)
         {
-            // the log ends as it is
+            // Best effort: the log is failing anyway.
         }
     }
 }

@@ -2,15 +2,15 @@ using GoQueue.Storage.Segments;
 
 namespace GoQueue.Storage;
 
-/// <content>Large writes in pieces, so that the flushes of other files need not wait for all of them.</content>
+/// <content>Splits large writes into chunks, so that flushes of other files need not wait for the whole write.</content>
 public sealed partial class PartitionLog
 {
     private readonly List<ReadOnlyMemory<byte>> piece = [];
     private int pieceBytes = int.MaxValue;
 
     /// <summary>
-    /// Of data that goes past the system's cache, and of zeros for later segments: what is longer is flushed so many bytes at a time, and flushes of other files, which wait for all that is on its way to the
-    /// device, wait for one piece only. Default: all at once. Set by the writer; a multiple of 512.
+    /// The chunk size for direct writes and for zero-filling recycled segments; a multiple of 512. A flush of another file waits for all
+    /// in-flight writes, so flushing each chunk limits that wait to one chunk. Unlimited by default. Set by the writer.
     /// </summary>
     public int PieceBytes
     {
@@ -19,8 +19,8 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// Writes the vector. The last piece is left for the caller to flush. Pieces end at multiples of their size in the file, so that no sector has parts of two: one that a crash kept from the device reads as
-    /// zeros, by which recovery tells a torn tail from damage.
+    /// Writes the vector in chunks; the caller flushes the last one. Chunks end at multiples of the chunk size in the file, so no sector
+    /// spans two chunks. A sector lost in a crash then reads as zeros, which lets recovery distinguish a torn tail from corruption.
     /// </summary>
     private void WriteInPieces(Segment active, long bytes)
     {
@@ -31,7 +31,7 @@ public sealed partial class PartitionLog
             return;
         }
 
-        piece.Clear(); // a full disk may have left some of the last one
+        piece.Clear(); // May hold leftovers from a write that failed on a full disk.
         long position = active.Size;
         int length = 0;
         int room = most - (int)((SegmentHeader.Size + position) % most);

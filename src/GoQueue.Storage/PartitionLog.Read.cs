@@ -5,29 +5,34 @@ using GoQueue.Storage.Segments;
 
 namespace GoQueue.Storage;
 
-/// <content>Reads: any thread, beside the writer.</content>
+/// <content>Reads, which may run on any thread concurrently with the writer.</content>
 public sealed partial class PartitionLog
 {
-    /// <summary>Slack over the asked bytes for the batches between an index entry and the wanted offset.</summary>
+    /// <summary>Extra bytes to read for the batches between an index entry and the requested offset.</summary>
     private const int ReadSlackBytes = 16 * 1024;
 
-    /// <summary>Who asks for so much reads on: past the page cache, or with what follows being fetched into it meanwhile.</summary>
+    /// <summary>A read of this size is treated as sequential: it either bypasses the page cache or triggers read-ahead.</summary>
     private const int LargeReadBytes = 256 * 1024;
 
-    /// <summary>A look-up that has to walk farther than this from its index entry has a damaged index, which is then rebuilt.</summary>
+    /// <summary>If a lookup must scan further than this from its index entry, the index is considered corrupt and is rebuilt.</summary>
     private const int MaxWalkBytes = 4 * 1024 * 1024;
 
-    /// <summary>How often a read starts over because the segment list changed under it before it gives up; each time needs a roll or truncation.</summary>
+    /// <summary>
+    /// The maximum number of attempts when the segment list changes during a read. Each retry requires a concurrent roll or truncation.
+    /// </summary>
     private const int MaxAttempts = 100;
 
     /// <summary>
-    /// Whole batches from the one that holds <paramref name="from"/> (its earlier records included) up to <paramref name="upTo"/>. The first
-    /// batch is always whole, even above <paramref name="maxBytes"/>; a batch that reaches beyond <paramref name="upTo"/> is left out.
-    /// Nothing there yet gives no slices and no error.
+    /// Reads whole batches, from the one that contains <paramref name="from"/> (including its earlier records) up to
+    /// <paramref name="upTo"/>. The first batch is returned even if it exceeds <paramref name="maxBytes"/>. A batch that extends beyond
+    /// <paramref name="upTo"/> is omitted. If no data is available yet, the result has no slices and no error.
     /// </summary>
-    /// <param name="from">First wanted offset, <see cref="StartOffset"/> to <see cref="EndOffset"/>; else <see cref="ErrorCode.OffsetOutOfRange"/>.</param>
-    /// <param name="upTo">First offset not wanted; above <see cref="EndOffset"/> means the end.</param>
-    /// <param name="maxBytes">Bound of the bytes returned; at least 1.</param>
+    /// <param name="from">
+    /// The first offset to read. A value outside <see cref="StartOffset"/> to <see cref="EndOffset"/> yields
+    /// <see cref="ErrorCode.OffsetOutOfRange"/>.
+    /// </param>
+    /// <param name="upTo">The exclusive end offset, capped at <see cref="EndOffset"/>.</param>
+    /// <param name="maxBytes">The maximum number of bytes to return; at least 1.</param>
     public LogRead Read(Offset from, Offset upTo, int maxBytes)
     {
         Invariant.Check(maxBytes > 0, "a read asks for bytes");
@@ -76,14 +81,17 @@ public sealed partial class PartitionLog
         return LogRead.Failed(ErrorCode.OffsetNotAvailable, $"the log changed during every attempt to read offset {from}", from);
     }
 
-    /// <summary>True when a read from there would not touch the disk: the tail holds it, or there is nothing to read. A hint: it may change at once.</summary>
+    /// <summary>
+    /// Returns true if a read from this offset needs no disk I/O, because the data is in the tail cache or there is none. Only a hint; it
+    /// may change at any time.
+    /// </summary>
     public bool IsInMemory(Offset from)
     {
         Offset start = cache.Start;
         return from >= EndOffset || from < StartOffset || (!start.IsNone && from >= start);
     }
 
-    /// <summary>Null when a segment was retired under the read: look again.</summary>
+    /// <summary>Reads from the segments. Returns null if a segment was removed during the read; the caller then retries.</summary>
     private LogRead? ReadFromDisk(Offset from, Offset limit, int maxBytes)
     {
         Segment[] list = Volatile.Read(ref segments);
@@ -106,7 +114,7 @@ public sealed partial class PartitionLog
 
                 if (list[index + 1].BaseOffset > from && !MayHaveGaps(segment))
                 {
-                    return Corrupt(segment, from, segment.Size); // its end is missing; a hole is never skipped
+                    return Corrupt(segment, from, segment.Size); // The end of the segment is missing; never skip a hole.
                 }
 
                 from = Offset.Max(from, list[index + 1].BaseOffset); // compaction left a gap at the end of this segment
@@ -135,11 +143,12 @@ public sealed partial class PartitionLog
             return LogRead.Nothing(from);
         }
 
-        // What was written past the page cache is not in it before somebody has read it, and most is read once (ADR 0012).
+        // Data written with direct I/O is not in the page cache until it is read, and most data is read only once (ADR 0012).
         bool isFirstLarge = wanted >= LargeReadBytes && options.WriteThrough && !segment.Verified.Contains(position + (wanted / 2), position + (wanted / 2) + 1);
         if (wanted >= LargeReadBytes && !isFirstLarge && position + wanted < size)
         {
-            segment.File.Prefetch(position + wanted, Math.Min(wanted, size - position - wanted)); // while this part is read and sent
+            // Overlaps with reading and sending the current range.
+            segment.File.Prefetch(position + wanted, Math.Min(wanted, size - position - wanted));
         }
 
         SharedBuffer buffer = SharedBuffer.Rent(wanted + (isFirstLarge ? ILogFile.ReadThroughSlackBytes : 0));
@@ -149,7 +158,8 @@ public sealed partial class PartitionLog
             BufferSlice read = new(buffer, start, length);
             BatchRun run = new(read.Span, position, size, from, limit, maxBytes, MayHaveGaps(segment));
             long resume = ResumePosition(segment, from);
-            bool isMisled = run.Status == RunStatus.Bad && position > resume; // by a stale index entry, or the batch is damaged: walk and see
+            // A stale index entry or a corrupt batch; scan to find out which.
+            bool isMisled = run.Status == RunStatus.Bad && position > resume;
             if (run.Status == RunStatus.NeedsMore || isMisled)
             {
                 buffer.Release();
@@ -165,7 +175,9 @@ public sealed partial class PartitionLog
         }
     }
 
-    /// <summary>The wanted batch begins behind the bytes read, or is larger than they are: find it by its headers, then read it whole.</summary>
+    /// <summary>
+    /// Handles a batch that starts after the bytes read or extends beyond them: finds it by scanning headers, then reads it in full.
+    /// </summary>
     private LogRead ReadFarther(Segment segment, long position, Offset from, Offset limit, int maxBytes)
     {
         long size = segment.Size;
@@ -204,7 +216,7 @@ public sealed partial class PartitionLog
             {
                 segment.RebuildIndexes(options.IndexIntervalBytes);
                 position = Math.Max(position, segment.FloorPosition(from));
-                start = long.MinValue / 2; // once is enough
+                start = long.MinValue / 2; // Rebuild the index at most once.
             }
         }
     }
@@ -231,7 +243,10 @@ public sealed partial class PartitionLog
         return length == 0 ? LogRead.Nothing(from) : new LogRead(null, [new BufferSlice(read.Buffer.Retain(), read.Start + run.Start, length)], next);
     }
 
-    /// <summary>Bytes of the sound batches at the beginning; <paramref name="next"/> follows when that is not all.</summary>
+    /// <summary>
+    /// Returns the length of the leading batches that have valid checksums. If one is invalid, sets <paramref name="next"/> to its base
+    /// offset.
+    /// </summary>
     private static int Verify(ReadOnlySpan<byte> batches, ref Offset next)
     {
         int at = 0;
@@ -252,8 +267,8 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// Notes that what is stored at an offset is not what was written there, for <see cref="DamagedAt"/>. The lowest one known counts; those above are found when that one is
-    /// mended. Any thread.
+    /// Records corruption at an offset for <see cref="DamagedAt"/>. Only the lowest offset is kept; higher ones are found again after it is
+    /// repaired. Thread-safe.
     /// </summary>
     public void NoteDamage(Offset at)
     {
@@ -276,7 +291,7 @@ public sealed partial class PartitionLog
         $"offset {from}: corrupt data at position {position} of {directory.Path}/{SegmentName.Of(segment.BaseOffset, SegmentName.Log)}",
         from);
 
-    /// <summary>Only compaction may leave gaps between batches; anywhere else a gap is damage.</summary>
+    /// <summary>Returns true if the segment may have been compacted. In any other segment, an offset gap is corruption.</summary>
     private bool MayHaveGaps(Segment segment) => segment.BaseOffset < GapsBelow;
 
     private CorruptRange? FindCorruption(Segment segment, Offset from)
@@ -292,7 +307,9 @@ public sealed partial class PartitionLog
         return null;
     }
 
-    /// <summary>Behind a known damaged range the walk begins at its end, because nothing can walk through it.</summary>
+    /// <summary>
+    /// Returns the position after the last known corrupt range before the offset, because a scan cannot cross such a range.
+    /// </summary>
     private long ResumePosition(Segment segment, Offset from)
     {
         long position = 0;

@@ -6,17 +6,21 @@ using GoQueue.Storage.Segments;
 
 namespace GoQueue.Storage;
 
-/// <content>Retention, truncation and deletion: the writer's rarer tasks.</content>
+/// <content>Retention, truncation and deletion, performed by the writer.</content>
 public sealed partial class PartitionLog
 {
-    /// <summary>What this replica noted as promised; at least <see cref="StartOffset"/>, at most <see cref="EndOffset"/>. Writer only.</summary>
+    /// <summary>
+    /// This replica's stored promised start, clamped between <see cref="StartOffset"/> and <see cref="EndOffset"/>. Writer only.
+    /// </summary>
     public Offset PromisedStart => Offset.Max(StartOffset, Offset.Min(logStart.Promised, EndOffset));
 
-    /// <summary>Where the partition begins, as far as was noted; at least <see cref="StartOffset"/>, at most <see cref="EndOffset"/>. Writer only.</summary>
+    /// <summary>
+    /// The partition's last stored log start offset, clamped between <see cref="StartOffset"/> and <see cref="EndOffset"/>. Writer only.
+    /// </summary>
     public Offset ToldStart => Offset.Max(StartOffset, Offset.Min(logStart.Told, EndOffset));
 
-    /// <summary>Writer only: notes both durably. Nothing is written when nothing is new.</summary>
-    /// <exception cref="DiskFullException">No room; the older ones still stand.</exception>
+    /// <summary>Persists the promised start and the log start offset if either has increased. Writer only.</summary>
+    /// <exception cref="DiskFullException">The disk is full. The previous values remain.</exception>
     /// <exception cref="IOException">The disk failed; <see cref="IsFailed"/> is true from now on.</exception>
     public void NoteStart(Offset promised, Offset told)
     {
@@ -40,7 +44,8 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// Where the log would begin without what has expired (see <see cref="ApplyRetention"/>). An active segment that is wholly expired counts too. Writer only; changes nothing.
+    /// Returns the start offset that the log would have after retention (see <see cref="ApplyRetention"/>), counting a fully expired active
+    /// segment. Changes nothing. Writer only.
     /// </summary>
     public Offset FindExpired(long retentionMillis, long retentionBytes, Offset notBeyond, UnixMillis now)
     {
@@ -52,7 +57,8 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// As <see cref="FindExpired"/>, but an active segment that is wholly expired is sealed first, if there is room, so that what comes later does not keep its file. Removes nothing.
+    /// Like <see cref="FindExpired"/>, but first seals a fully expired active segment, disk space permitting, so that later appends do not
+    /// keep it alive. Deletes nothing.
     /// </summary>
     /// <exception cref="IOException">The disk failed; <see cref="IsFailed"/> is true from now on.</exception>
     public Offset SealExpired(long retentionMillis, long retentionBytes, Offset notBeyond, UnixMillis now)
@@ -71,7 +77,8 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// Seals the active segment when it is old enough, as the next append would. Without one a compacted topic would never lose what was deleted last. Writer only.
+    /// Seals the active segment if it is old enough, as the next append would. Otherwise an idle compacted topic would never remove its
+    /// most recently deleted keys. Writer only.
     /// </summary>
     /// <exception cref="IOException">The disk failed; <see cref="IsFailed"/> is true from now on.</exception>
     public void SealAged(UnixMillis now)
@@ -99,7 +106,7 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>Deletes the segments that end at or before <paramref name="start"/>. An active segment that does is sealed first.</summary>
-    /// <returns>The start offset after it.</returns>
+    /// <returns>The new start offset.</returns>
     public Offset DeleteBelow(Offset start)
     {
         CheckUsable();
@@ -128,14 +135,14 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// Deletes whole sealed segments from the start: those whose newest record came in longer ago than <paramref name="retentionMillis"/>, and those
-    /// without which the log still has <paramref name="retentionBytes"/>. An active segment that is wholly expired is sealed first.
+    /// Deletes the oldest sealed segments whose last append is older than <paramref name="retentionMillis"/>, or without which the log
+    /// still holds <paramref name="retentionBytes"/>. A fully expired active segment is sealed first.
     /// </summary>
-    /// <param name="retentionMillis">Milliseconds since the batches came in; negative keeps for ever.</param>
-    /// <param name="retentionBytes">Bytes; negative keeps any size.</param>
-    /// <param name="notBeyond">The new start is never above it (high watermark, pending schedules).</param>
+    /// <param name="retentionMillis">The retention time in milliseconds since arrival; negative for unlimited.</param>
+    /// <param name="retentionBytes">The retention size in bytes; negative for unlimited.</param>
+    /// <param name="notBeyond">The upper bound for the new start offset (high watermark, pending schedules).</param>
     /// <param name="now">Wall-clock time.</param>
-    /// <returns>The start offset after it.</returns>
+    /// <returns>The new start offset.</returns>
     public Offset ApplyRetention(long retentionMillis, long retentionBytes, Offset notBeyond, UnixMillis now)
     {
         CheckUsable();
@@ -153,11 +160,11 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// Drops everything from <paramref name="end"/> on, together with the epochs, snapshots and index entries that speak of it (docs/rules.md E8).
-    /// A batch that holds <paramref name="end"/> in its middle goes whole. One recoverable step: an intent is written first, and opening
-    /// finishes what a crash interrupted.
+    /// Removes all records from <paramref name="end"/> on, with the epochs, snapshots and index entries that refer to them (docs/rules.md
+    /// E8). A batch that contains <paramref name="end"/> is removed entirely. Crash-safe: an intent file is written first, and recovery
+    /// finishes an interrupted truncation.
     /// </summary>
-    /// <exception cref="DiskFullException">No room for the intent; the log is as it was.</exception>
+    /// <exception cref="DiskFullException">The disk is too full for the intent file. The log is unchanged.</exception>
     /// <exception cref="IOException">The disk failed; <see cref="IsFailed"/> is true from now on.</exception>
     public void TruncateTo(Offset end)
     {
@@ -174,7 +181,7 @@ public sealed partial class PartitionLog
         {
             RemoveCleanMarker();
             Segment target = segments[FindSegment(segments, end)];
-            RequireWhole(target); // cutting a file that is shorter would fill it up with zeros
+            RequireWhole(target); // SetLength would pad an externally truncated file with zeros.
             (long position, Offset cut) = Truncation.FindCut(target.File, target.FloorPosition(end), target.Size, target.BaseOffset, end);
             Truncation.Begin(directory, Epochs, end, cut);
             Interlocked.Increment(ref truncations);
@@ -189,10 +196,10 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// Writes a copy of everything from <paramref name="from"/> on into <c>lost-{from}-{end}.batches</c> beside the segments, for people: recovery never looks at it.
-    /// Called before a truncation takes away what was committed once. Durable when it returns; without room there is no copy.
+    /// Durably copies all batches from <paramref name="from"/> on to <c>lost-{from}-{end}.batches</c> in the log directory. Called before a
+    /// truncation removes committed records. The copy is for operators; recovery ignores it. It is skipped if the disk is full.
     /// </summary>
-    /// <returns>The name of the file, or null when there was no room.</returns>
+    /// <returns>The file name, or null if the disk is full.</returns>
     public string? KeepCopy(Offset from)
     {
         string name = $"lost-{from}-{EndOffset}.batches";
@@ -272,7 +279,7 @@ public sealed partial class PartitionLog
     {
         for (int index = 0; index < count; index++)
         {
-            // One by one from the start, each durable, so that a crash leaves no hole.
+            // Delete durably one at a time, oldest first, so that a crash leaves no hole.
             Segment oldest = segments[0];
             Volatile.Write(ref segments, segments[1..]);
             oldest.DeleteFiles(options.RecycleSegments ? spare : null);
@@ -285,7 +292,7 @@ public sealed partial class PartitionLog
         }
     }
 
-    /// <summary>Without room for another segment the expired one stays; those before it go all the same, and make some.</summary>
+    /// <summary>Rolls the active segment unless the disk is full. Earlier segments can be deleted regardless, which frees space.</summary>
     private void SealIfThereIsRoom()
     {
         try
@@ -351,7 +358,10 @@ public sealed partial class PartitionLog
         return expired;
     }
 
-    /// <summary>By this node's clock, because producers may stamp anything: microseconds would keep their segment for ever, seconds would end it at once.</summary>
+    /// <summary>
+    /// Checks expiry by arrival time on this node's clock. Producer timestamps are unreliable: a value in microseconds would retain a
+    /// segment forever, and one in seconds would expire it immediately.
+    /// </summary>
     private bool IsExpired(int index, long retentionMillis, UnixMillis now)
     {
         if (retentionMillis < 0)
@@ -363,12 +373,13 @@ public sealed partial class PartitionLog
         UnixMillis arrival = segment.LastArrival;
         if (arrival.IsNone && index + 1 < segments.Length)
         {
-            arrival = segments[index + 1].FirstArrival; // it was not later; older programs noted no more, and an index may be lost
+            // An upper bound. Older versions stored only the first arrival, and an index may be lost.
+            arrival = segments[index + 1].FirstArrival;
         }
 
         if (arrival.IsNone || arrival > now)
         {
-            arrival = now; // not known, or the clock was ahead when it came in: it counts from here
+            arrival = now; // Unknown, or recorded while the clock was ahead: count from now.
         }
 
         segment.LastArrival = arrival;

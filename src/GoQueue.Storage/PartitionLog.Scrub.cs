@@ -5,17 +5,18 @@ using GoQueue.Storage.Segments;
 namespace GoQueue.Storage;
 
 /// <content>
-/// The scrub: segments are read from the device and verified although nobody asks for them, so that damage is found while other replicas still are sound. Of the one that is being written
-/// it reads what was on the device when the pass began. What it finds is treated as what a reader finds (<see cref="DamagedAt"/>).
+/// Scrubbing reads and verifies segments from disk in the background, so that corruption is found while other replicas are still intact. In
+/// the active segment, it covers the data that was flushed when the pass began. Corruption is reported as for a read
+/// (<see cref="DamagedAt"/>).
 /// </content>
 public sealed partial class PartitionLog
 {
-    /// <summary>How far a scan may read ahead of the batch it looks at.</summary>
+    /// <summary>How far a scan may read ahead of the current batch.</summary>
     private const int ScanChunkBytes = 1 << 20;
 
     /// <summary>
-    /// The oldest segment that was not verified from its device for so long; null when there is none. A segment found at the opening counts as never
-    /// verified; one with known damage is left alone. Any thread.
+    /// Returns the oldest segment that is due for scrubbing, or null. Segments found at startup count as never verified. Segments with
+    /// known corruption are skipped. Thread-safe.
     /// </summary>
     /// <param name="interval">Time after which a segment is due again.</param>
     public ScrubPosition? NextToScrub(UnixMillis now, TimeSpan interval)
@@ -26,7 +27,8 @@ public sealed partial class PartitionLog
             Offset end = segment.End;
             long size = end.IsNone ? segment.FlushedSize : segment.Size;
             UnixMillis last = segment.ScrubbedAt;
-            bool isDue = last.IsNone || last > now || now.Value - last.Value >= interval.TotalMilliseconds; // later than now: the clock was set back since
+            // A future time means that the clock was set back.
+            bool isDue = last.IsNone || last > now || now.Value - last.Value >= interval.TotalMilliseconds;
             if (isDue && size > 0 && segment != Volatile.Read(ref unsealed) && seenTruncations % 2 == 0 && !HasDamage(segment.BaseOffset))
             {
                 return new ScrubPosition(segment.BaseOffset, 0, segment.BaseOffset) { Pass = new ScrubPass(segment, size, end, seenTruncations) };
@@ -37,10 +39,10 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// Verifies the next batches of a segment: structure, checksums, order. Reads what is on the device, and leaves nothing of it in the system's cache. Blocks on the
-    /// disk. Any thread, one scrub at a time.
+    /// Verifies the structure, checksums and order of a segment's next batches. Reads from disk and leaves nothing in the page cache.
+    /// Blocks on disk I/O. May run on any thread, one scrub at a time.
     /// </summary>
-    /// <param name="from">Of <see cref="NextToScrub"/>, or what the step before returned.</param>
+    /// <param name="from">The position from <see cref="NextToScrub"/> or from the previous step.</param>
     /// <param name="maxBytes">About how much to read; one batch at least.</param>
     /// <param name="now">Wall-clock time, for when the segment is due again.</param>
     /// <exception cref="IOException">The disk failed.</exception>
@@ -51,7 +53,7 @@ public sealed partial class PartitionLog
         Segment segment = pass.Segment;
         if (Truncations != pass.Truncations || !segment.TryAcquire())
         {
-            return new ScrubStep(null, 0, IsDamaged: false); // cut, retired or compacted meanwhile
+            return new ScrubStep(null, 0, IsDamaged: false); // The segment has since been truncated, deleted or compacted.
         }
 
         try
@@ -66,7 +68,7 @@ public sealed partial class PartitionLog
             bool isSound = isDone ? isAtEnd : reached.Position >= limit;
             if (Truncations != pass.Truncations)
             {
-                return new ScrubStep(null, bytes, IsDamaged: false); // what was read may have been cut under the scan
+                return new ScrubStep(null, bytes, IsDamaged: false); // The data may have been truncated during the scan.
             }
 
             if (!isSound)
@@ -88,7 +90,7 @@ public sealed partial class PartitionLog
         }
     }
 
-    /// <summary>Walks batches up to the one that reaches the limit; ends earlier where something is wrong.</summary>
+    /// <summary>Verifies batches until one reaches the limit or is invalid.</summary>
     private ScrubPosition Verify(in ScrubPosition start, long limit, long size)
     {
         Segment segment = start.Pass!.Segment;

@@ -8,12 +8,12 @@ using GoQueue.Storage.Shipping;
 
 namespace GoQueue.Storage;
 
-/// <content>Whole sealed segments given to other replicas, and taken from them (ADR 0014).</content>
+/// <content>Transfers of whole sealed segments between replicas (ADR 0014).</content>
 public sealed partial class PartitionLog
 {
     /// <summary>
-    /// How many sealed segments a replica whose log ends at <paramref name="end"/> could take whole: 0 unless one begins exactly there that has data and is not
-    /// known to be damaged. Any thread.
+    /// Returns how many whole sealed segments can be sent to a replica whose log ends at <paramref name="end"/>. Returns 0 unless a
+    /// non-empty segment without known corruption starts exactly there. Thread-safe.
     /// </summary>
     public int CountSealedFrom(Offset end)
     {
@@ -26,8 +26,8 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// Describes the sealed segment that begins at <paramref name="baseOffset"/>. The first time it is read and every batch of it verified, so this blocks on the
-    /// disk; a damaged one is not offered again. Any thread. Codes: PreconditionFailed when there is none, CorruptLog.
+    /// Describes the sealed segment that starts at <paramref name="baseOffset"/>. The first call verifies every batch and blocks on disk
+    /// I/O. A corrupt segment is not offered again. Thread-safe. Errors: <c>PreconditionFailed</c> (no such segment), <c>CorruptLog</c>.
     /// </summary>
     public Result<SealedSegment> DescribeSealed(Offset baseOffset)
     {
@@ -58,10 +58,10 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// Bytes of a sealed segment from <paramref name="position"/> on. Any thread. Codes: PreconditionFailed when the log no longer has exactly this segment:
-    /// it was retired or compacted since it was described; OffsetOutOfRange for a position outside of it.
+    /// Reads raw bytes of a sealed segment from <paramref name="position"/>. Thread-safe. Errors: <c>PreconditionFailed</c> if the segment
+    /// was deleted or compacted since it was described, <c>OffsetOutOfRange</c> for a position outside it.
     /// </summary>
-    /// <param name="maxBytes">Bound; at least 1.</param>
+    /// <param name="maxBytes">The maximum number of bytes to read; at least 1.</param>
     public Result<SharedBuffer> ReadSealed(in SealedSegment wanted, long position, int maxBytes)
     {
         Invariant.Check(maxBytes > 0, "a read asks for bytes");
@@ -72,7 +72,8 @@ public sealed partial class PartitionLog
 
         try
         {
-            // A segment that nobody described since this process started has no checksum yet; its size and end tell it from a compacted one.
+            // A segment has no checksum until it is described in this process. Its size and end offset then distinguish it from a compacted
+            // version.
             bool isSame = segment.Size == wanted.SizeBytes && segment.End == wanted.EndOffset && (segment.Checksum is null || segment.Checksum == wanted.Checksum);
             if (!isSame)
             {
@@ -101,20 +102,23 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// Makes a file for a segment that another replica sends, with its room reserved. Any thread; at most one at a time. The name is a temporary one: what a
-    /// crash leaves of it is removed by the next open.
+    /// Creates a preallocated temporary file for a segment from another replica. Recovery removes it after a crash. May run on any thread,
+    /// one transfer at a time.
     /// </summary>
-    /// <exception cref="DiskFullException">No room; nothing is left behind.</exception>
+    /// <exception cref="DiskFullException">The disk is full. No file remains.</exception>
     public IncomingSegment BeginIncoming(in SealedSegment segment) => new(directory, segment, options.IndexIntervalBytes);
 
     /// <summary>
-    /// Takes over a segment that was received whole and verified: it becomes the last one, and everything in it is durable, read and counted from now on. The
-    /// order: the segment before it is flushed; gaps and epochs are noted; the file gets its name and the directory is synced; then the rest of a roll.
-    /// A crash in between leaves this log with or without the segment, never with half of it. Writer only.
+    /// Appends a received and verified segment, whose records become durable and readable. It flushes the previous segment, records gaps
+    /// and epochs, renames the file, syncs the directory and then continues as for a roll. After a crash, the log has either the whole
+    /// segment or none of it. Writer only.
     /// </summary>
-    /// <param name="incoming">Received to its end (<see cref="IncomingSegment.Complete"/>), beginning at <see cref="EndOffset"/>. It belongs to the log if this returns.</param>
+    /// <param name="incoming">
+    /// A completed segment (<see cref="IncomingSegment.Complete"/>) that starts at <see cref="EndOffset"/>. The log takes ownership on
+    /// success.
+    /// </param>
     /// <param name="now">Wall-clock time, for rolling by age.</param>
-    /// <exception cref="DiskFullException">No room: the log is as it was.</exception>
+    /// <exception cref="DiskFullException">The disk is full. The log is unchanged.</exception>
     /// <exception cref="IOException">The disk failed; <see cref="IsFailed"/> is true from now on.</exception>
     public void Adopt(IncomingSegment incoming, UnixMillis now)
     {
@@ -132,7 +136,7 @@ public sealed partial class PartitionLog
             }
 
             NoteWhatComes(incoming);
-            bool isReplaced = sealing.BaseOffset == incoming.Described.BaseOffset; // it is empty
+            bool isReplaced = sealing.BaseOffset == incoming.Described.BaseOffset; // The active segment is empty.
             Segment adopted = incoming.TakeName(now);
             adopted.FlushedSize = adopted.Size;
             Offset end = incoming.Described.EndOffset;
@@ -169,7 +173,10 @@ public sealed partial class PartitionLog
         }
     }
 
-    /// <summary>Durable before the segment is: recovery takes a gap that is not noted for damage. Noted for nothing, neither does harm.</summary>
+    /// <summary>
+    /// Persists an incoming segment's gaps and epochs before the segment itself, because recovery treats an unrecorded gap as corruption.
+    /// Both are harmless if the segment is never added.
+    /// </summary>
     private void NoteWhatComes(IncomingSegment incoming)
     {
         Epochs.DropContradicting(incoming.Epochs[0].Epoch, EndOffset);

@@ -5,24 +5,24 @@ using GoQueue.Storage.Files;
 
 namespace GoQueue.Storage;
 
-/// <content>Snapshots of the fold over this log.</content>
+/// <content>Snapshots of the partition state derived from this log.</content>
 public sealed partial class PartitionLog
 {
     private const string IncomingStateName = "incoming-state";
 
     /// <summary>
-    /// Keeps <paramref name="state"/> as the fold of everything below <see cref="EndOffset"/>. Flushes the log first, so that a snapshot never
-    /// speaks of records that a crash could take back. Durable when it returns; older snapshots beyond the newest few are deleted, but for the newest at or
-    /// below <paramref name="committed"/>, which no truncation takes back.
+    /// Durably saves <paramref name="state"/> as the snapshot at <see cref="EndOffset"/>. Flushes the log first, so that a snapshot never
+    /// covers records that a crash could lose. Keeps the newest few snapshots and the newest at or below <paramref name="committed"/>,
+    /// which no truncation removes.
     /// </summary>
-    /// <exception cref="DiskFullException">No room; the older snapshots are still there.</exception>
+    /// <exception cref="DiskFullException">The disk is full. The older snapshots remain.</exception>
     public void WriteState(ReadOnlySpan<byte> state, Offset committed)
     {
         Flush();
         try
         {
             NoteCommitted(committed);
-            Volatile.Write(ref unsavedState, null); // older than this one
+            Volatile.Write(ref unsavedState, null); // This snapshot supersedes any pending one.
             FinishRoll();
             StateFiles.Write(directory, EndOffset, state, options.StateSnapshots, CommittedEnd);
         }
@@ -33,14 +33,18 @@ public sealed partial class PartitionLog
         }
     }
 
-    /// <summary>As <see cref="WriteState(ReadOnlySpan{byte}, Offset)"/>, of a log of which everything is committed.</summary>
-    /// <exception cref="DiskFullException">No room; the older snapshots are still there.</exception>
+    /// <summary>Like <see cref="WriteState(ReadOnlySpan{byte}, Offset)"/>, for a fully committed log.</summary>
+    /// <exception cref="DiskFullException">The disk is full. The older snapshots remain.</exception>
     public void WriteState(ReadOnlySpan<byte> state) => WriteState(state, EndOffset);
 
-    /// <summary>Everything below it is known to be committed, also after a restart: at least as far as was noted by the last snapshot or <see cref="NoteCommitted"/>.</summary>
+    /// <summary>
+    /// The persisted offset below which all records are known to be committed. Advanced by snapshots and by <see cref="NoteCommitted"/>.
+    /// </summary>
     public Offset CommittedEnd => new(Volatile.Read(ref committedEnd));
 
-    /// <summary>Writer only: notes durably that everything below is committed; without room it is noted another time. At most <see cref="FlushedOffset"/> counts.</summary>
+    /// <summary>
+    /// Persists the committed end, capped at <see cref="FlushedOffset"/>. If the disk is full, a later call persists it. Writer only.
+    /// </summary>
     /// <exception cref="FlushFailedException">The log has failed.</exception>
     public void NoteCommitted(Offset end)
     {
@@ -50,12 +54,12 @@ public sealed partial class PartitionLog
         }
         catch (DiskFullException)
         {
-            // what is known is less, and true
+            // The stored committed end is still a valid lower bound.
         }
     }
 
-    /// <summary>As <see cref="NoteCommitted"/>, before something that relies on it: noted when it returns.</summary>
-    /// <exception cref="DiskFullException">No room; what was known before still is.</exception>
+    /// <summary>Like <see cref="NoteCommitted"/>, but guarantees that the value is durable on return.</summary>
+    /// <exception cref="DiskFullException">The disk is full. The previous value remains.</exception>
     /// <exception cref="FlushFailedException">The log has failed.</exception>
     internal void RequireCommitted(Offset end)
     {
@@ -72,7 +76,7 @@ public sealed partial class PartitionLog
         }
     }
 
-    /// <exception cref="DiskFullException">No room; what was known before still is.</exception>
+    /// <exception cref="DiskFullException">The disk is full. The previous value remains.</exception>
     private void StoreCommitted(Offset end)
     {
         lock (behind)
@@ -85,12 +89,12 @@ public sealed partial class PartitionLog
         }
     }
 
-    /// <summary>Up to where the newest durable snapshot at or below <paramref name="limit"/> stands for the log; none when there is none.</summary>
+    /// <summary>Returns the offset of the newest durable snapshot at or below <paramref name="limit"/>; None if there is none.</summary>
     public Offset NewestStateUpTo(Offset limit) => StateFiles.NewestUpTo(directory, limit);
 
     /// <summary>
-    /// In the directory of a log that is about to begin at a leader's log start: keeps the leader's snapshot, made at <paramref name="at"/>, until the log has
-    /// come that far. Without it the fold would lack what only retired records said. Durable when it returns.
+    /// Durably stores the leader's snapshot, taken at <paramref name="at"/>, for a log that will start at the leader's log start offset. It
+    /// is kept until the log reaches that offset. Without it, the state from deleted records would be missing.
     /// </summary>
     public static void KeepIncomingState(ILogDirectory directory, LogIdentity identity, Offset at, ReadOnlySpan<byte> state)
     {
@@ -101,12 +105,13 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// In the directory of a log that is about to begin at a leader's log start: notes the epoch of the record before that start and where it began. The log itself could never tell,
-    /// and without it a follower that stands at the start behind an older epoch could not be judged (see <see cref="LeaderEpochs.RaiseStart"/>). Durable when it returns.
+    /// Durably stores the epoch, and its start offset, of the record just before the leader's log start, for a log that will start there.
+    /// The log cannot derive this, and needs it to detect divergence in a follower at the log start (see
+    /// <see cref="LeaderEpochs.RaiseStart"/>).
     /// </summary>
     public static void KeepEpochBefore(ILogDirectory directory, LogIdentity identity, EpochStart before) => LeaderEpochs.Begin(new LogFolder(directory, identity), before);
 
-    /// <summary>The snapshot kept by <see cref="KeepIncomingState"/>, as long as it is not dropped.</summary>
+    /// <summary>Loads the snapshot stored by <see cref="KeepIncomingState"/>, unless it has been dropped.</summary>
     public bool TryLoadIncomingState(out Offset at, out byte[] state)
     {
         byte[]? payload = FramedFile.TryRead(directory, IncomingStateName, FileKind.IncomingState);
@@ -116,15 +121,17 @@ public sealed partial class PartitionLog
         return isThere;
     }
 
-    /// <summary>The log has come past it and has a snapshot of its own.</summary>
+    /// <summary>Deletes the leader's snapshot once the log has passed it and has its own snapshot.</summary>
     public void DropIncomingState()
     {
         directory.Delete(IncomingStateName);
         directory.Sync();
     }
 
-    /// <summary>The newest sound snapshot at or below <see cref="EndOffset"/>; the log from <paramref name="at"/> on is still to be folded in.</summary>
-    /// <returns>False when there is none: fold from <see cref="StartOffset"/>.</returns>
+    /// <summary>
+    /// Loads the newest valid snapshot at or below <see cref="EndOffset"/>. The caller must replay the log from <paramref name="at"/>.
+    /// </summary>
+    /// <returns>False if there is no snapshot; the caller then replays from <see cref="StartOffset"/>.</returns>
     public bool TryLoadState(out Offset at, out byte[] state) => TryLoadState(EndOffset, out at, out state);
 
     /// <summary>As <see cref="TryLoadState(out Offset, out byte[])"/>, at or below <paramref name="limit"/>.</summary>

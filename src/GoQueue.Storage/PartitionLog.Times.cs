@@ -10,11 +10,11 @@ public sealed partial class PartitionLog
     private const int LookUpChunkBytes = 64 * 1024;
 
     /// <summary>
-    /// The first offset whose record has a timestamp at or after <paramref name="time"/> (docs/rules.md X1); <see cref="Offset.None"/> when there is
-    /// none below <paramref name="upTo"/>. Records stamped out of order are found too: the index gives a lower bound, from which the
-    /// batches are walked. State records are passed over.
+    /// Returns the first offset with a timestamp at or after <paramref name="time"/> (docs/rules.md X1), or <see cref="Offset.None"/> if
+    /// there is none below <paramref name="upTo"/>. Handles out-of-order timestamps: the index gives a lower bound, from which batches are
+    /// scanned. State records are skipped.
     /// </summary>
-    /// <param name="from">Nothing before it is looked at.</param>
+    /// <param name="from">The offset at which the search starts.</param>
     public Result<Offset> OffsetForTime(UnixMillis time, Offset upTo, Offset from = default)
     {
         for (int attempt = 0; attempt < MaxAttempts; attempt++)
@@ -45,7 +45,7 @@ public sealed partial class PartitionLog
 
             if (!segment.TryAcquire())
             {
-                return null; // retired meanwhile: look again
+                return null; // The segment was removed concurrently; retry.
             }
 
             try
@@ -119,7 +119,7 @@ public sealed partial class PartitionLog
         using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out Error? error);
         if (error is Error refused)
         {
-            // Stored long ago under other limits: its first record is the best lower bound there is.
+            // The batch was stored under different limits. Its base offset is the best available lower bound.
             return refused.Code == ErrorCode.DecompressionTooLarge ? new RecordBatchHeader(batch).BaseOffset : refused;
         }
 

@@ -8,12 +8,13 @@ using GoQueue.Storage.Segments;
 namespace GoQueue.Storage;
 
 /// <summary>
-/// The log of one partition in a directory of its own: segments of record batches, sparse indexes, the leader-epoch list, state snapshots and
-/// the flush checkpoint. One writer at a time calls the methods of the append and maintenance parts; reads run on any thread beside it.
+/// The log of one partition, in its own directory: segments of record batches, sparse indexes, the leader epoch list, state snapshots and
+/// the flush checkpoint. One writer at a time appends and performs maintenance. Reads may run concurrently on any thread.
 /// </summary>
 /// <remarks>
-/// Rules (docs/rules.md, storage): <see cref="FlushedOffset"/> moves only after a successful flush; a failed flush or write ends the log until it
-/// is opened again; a torn tail is cut, damage is kept and refused. <see cref="Dispose"/> without <see cref="Close"/> is a crash on purpose.
+/// Invariants (docs/rules.md, storage): <see cref="FlushedOffset"/> advances only after a successful flush. A failed flush or write stops
+/// the log until it is reopened. A torn tail is truncated; corrupt data is kept but never served. <see cref="Dispose"/> without
+/// <see cref="Close"/> deliberately behaves like a crash.
 /// </remarks>
 public sealed partial class PartitionLog : IDisposable
 {
@@ -45,7 +46,7 @@ public sealed partial class PartitionLog : IDisposable
         checkpoint = recovered.Checkpoint;
         segments = recovered.Segments;
         segments[^1].FlushedSize = segments[^1].Size;
-        segments[^1].ScrubbedAt = segments[^1].Size > 0 ? new UnixMillis(0) : UnixMillis.None; // long ago: nobody has read what is found
+        segments[^1].ScrubbedAt = segments[^1].Size > 0 ? new UnixMillis(0) : UnixMillis.None; // Makes recovered data due for scrubbing.
         endOffset = recovered.End.Value;
         flushedOffset = recovered.End.Value;
         corruptRanges = [.. recovered.Report.CorruptRanges];
@@ -60,7 +61,7 @@ public sealed partial class PartitionLog : IDisposable
         Recovery = recovered.Report;
     }
 
-    /// <summary>What opening found.</summary>
+    /// <summary>The result of recovery when the log was opened.</summary>
     public LogRecovery Recovery { get; }
 
     /// <summary>The durable epoch list. Changed by the writer only.</summary>
@@ -72,13 +73,13 @@ public sealed partial class PartitionLog : IDisposable
     /// <summary>The offset of the next record.</summary>
     public Offset EndOffset => new(Volatile.Read(ref endOffset));
 
-    /// <summary>Everything below it is on the device.</summary>
+    /// <summary>All records below this offset have been fsynced.</summary>
     public Offset FlushedOffset => new(Volatile.Read(ref flushedOffset));
 
     /// <summary>True after a failed flush or write: nothing is appended until the log is opened again.</summary>
     public bool IsFailed => Volatile.Read(ref failure) is not null;
 
-    /// <summary>Bytes of batches kept, without indexes and reserved room.</summary>
+    /// <summary>The total size of the retained batches, excluding indexes and preallocated space.</summary>
     public long SizeBytes
     {
         get
@@ -93,9 +94,7 @@ public sealed partial class PartitionLog : IDisposable
         }
     }
 
-    /// <summary>
-    /// About how many bytes lie between two offsets: exact for whole segments, a share of those that are cut. Any thread.
-    /// </summary>
+    /// <summary>Estimates the bytes between two offsets: exact for whole segments, proportional for partial ones. Thread-safe.</summary>
     public long EstimateBytes(Offset from, Offset upTo)
     {
         Segment[] list = Volatile.Read(ref segments);
@@ -118,16 +117,16 @@ public sealed partial class PartitionLog : IDisposable
     /// <summary>Number of segment files.</summary>
     public int SegmentCount => Volatile.Read(ref segments).Length;
 
-    /// <summary>Damaged ranges that opening found.</summary>
+    /// <summary>The corrupt ranges found during recovery.</summary>
     public IReadOnlyList<CorruptRange> CorruptRanges => Volatile.Read(ref corruptRanges);
 
-    /// <summary>Where what is kept is damaged, as far as is known: the first offset, found at the opening or by a read since; none when nothing is. Any thread.</summary>
+    /// <summary>The first retained offset known to be corrupt, from recovery or a later read; None if there is none. Thread-safe.</summary>
     public Offset DamagedAt
     {
         get
         {
             Offset start = StartOffset;
-            Offset found = new(Volatile.Read(ref damageFoundAt)); // by a read, -1 for none
+            Offset found = new(Volatile.Read(ref damageFoundAt)); // Found by a read; -1 for none.
             Offset first = found.Value >= 0 && found >= start ? found : Offset.None;
             foreach (CorruptRange range in CorruptRanges)
             {
@@ -141,10 +140,10 @@ public sealed partial class PartitionLog : IDisposable
         }
     }
 
-    /// <summary>Called when damage was found since the opening. On any thread; must be quick.</summary>
+    /// <summary>Invoked, from any thread, when corruption is found after the log was opened. It must return quickly.</summary>
     public Action? FoundDamage { get; set; }
 
-    /// <summary>Batches below it may have gaps between them, left by compaction.</summary>
+    /// <summary>Below this offset, compaction may have left gaps between batches.</summary>
     internal Offset GapsBelow => new(Volatile.Read(ref gapsBelow));
 
     /// <summary>First offset of the segment that is appended to; it changes with every roll.</summary>
@@ -153,10 +152,13 @@ public sealed partial class PartitionLog : IDisposable
     private Segment Active => segments[^1];
 
     /// <summary>Creates the log in an empty directory, or recovers what is there.</summary>
-    /// <param name="identity">Whose log it is; files of another one are damage.</param>
-    /// <param name="hasMoreToRead">This thread goes on to read what belongs to the log, and says <see cref="Opened"/> before another one uses it.</param>
-    /// <exception cref="NewerFormatException">A file is of a later version; nothing was changed.</exception>
-    /// <exception cref="OlderFormatException">A file is of a version that is not read any more; nothing was changed.</exception>
+    /// <param name="identity">The log's identity. Files with another identity count as corrupt.</param>
+    /// <param name="hasMoreToRead">
+    /// True if the calling thread will read more of the log's files. It must then call <see cref="Opened"/> before another thread uses the
+    /// log.
+    /// </param>
+    /// <exception cref="NewerFormatException">A file has a newer format version. Nothing was changed.</exception>
+    /// <exception cref="OlderFormatException">A file has a format version that is no longer supported. Nothing was changed.</exception>
     /// <exception cref="IOException">The disk failed.</exception>
     public static PartitionLog Open(ILogDirectory directory, LogIdentity identity, PartitionLogOptions options, UnixMillis now, bool hasMoreToRead = false)
     {
@@ -175,7 +177,7 @@ public sealed partial class PartitionLog : IDisposable
     /// <summary>Other threads may use the log from now on.</summary>
     public void Opened() => directory.Opened();
 
-    /// <summary>Takes new sizes and intervals; they count from the next append on.</summary>
+    /// <summary>Applies new options, effective from the next append.</summary>
     public void Reconfigure(PartitionLogOptions newOptions)
     {
         newOptions.Check();
@@ -209,7 +211,7 @@ public sealed partial class PartitionLog : IDisposable
 
         lock (behind)
         {
-            isClosed = true; // whoever finishes a roll has left, and nobody begins
+            isClosed = true; // No FinishRoll is running, and none will start.
         }
 
         spare.Stop();
@@ -232,8 +234,8 @@ public sealed partial class PartitionLog : IDisposable
     }
 
     /// <summary>
-    /// Remembers that the device or the file system let us down; only a new open gets the log going again. After a failed flush Linux counts
-    /// the pages as clean: they can be read back and are not on the device. That is why recovery writes again what it verifies.
+    /// Marks the log as failed after a disk or file system error, until it is reopened. After a failed fsync, Linux marks the pages clean,
+    /// so they are readable but not on disk. Recovery therefore rewrites the data that it verifies.
     /// </summary>
     private void Fail(Exception cause) => Volatile.Write(ref failure, cause);
 }

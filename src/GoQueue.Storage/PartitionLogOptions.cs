@@ -17,7 +17,9 @@ public sealed record PartitionLogOptions
     /// <summary>Bytes of the newest batches kept in memory for tailing readers. Default 8 MiB; 0 turns the cache off.</summary>
     public long TailCacheBytes { get; init; } = 8 * 1024 * 1024;
 
-    /// <summary>What that cache is part of, with those of all other logs of the node. Default: nothing bounds them together. Of the opening only.</summary>
+    /// <summary>
+    /// The memory budget that the tail caches of all logs on the node share. Unlimited by default. Read only when the log is opened.
+    /// </summary>
     public MemoryBudget Memory { get; init; } = MemoryBudget.Unlimited;
 
     /// <summary>
@@ -26,14 +28,14 @@ public sealed record PartitionLogOptions
     public int CheckpointBytes { get; init; } = 16 * 1024 * 1024;
 
     /// <summary>
-    /// Bytes that are never exceeded between two flushes (the log flushes by itself before); recovery tells a torn tail from damage by it.
-    /// Default 32 MiB.
+    /// The maximum number of unflushed bytes; the log flushes itself to stay within it. Recovery uses it to distinguish a torn tail from
+    /// corruption. Default 32 MiB.
     /// </summary>
     public int UnflushedWindowBytes { get; init; } = 32 * 1024 * 1024;
 
     /// <summary>
-    /// Largest step in which the active file is extended ahead of the writes, because the flush of a growing file costs twice (measured:
-    /// docs/internals/segment.md). The step doubles from 64 KiB up to this. Default 16 MiB; 0 turns it off.
+    /// The maximum preallocation step of the active segment. Flushing a growing file costs twice as much (measured in
+    /// docs/internals/segment.md). The step doubles from 64 KiB up to this value. Default 16 MiB; 0 disables preallocation.
     /// </summary>
     public int ReserveBytes { get; init; } = 16 * 1024 * 1024;
 
@@ -44,17 +46,15 @@ public sealed record PartitionLogOptions
     public bool RecycleSegments { get; init; } = true;
 
     /// <summary>
-    /// Whether appends go past the system's cache where the platform can (ADR 0012): for logs that are flushed before anything is acknowledged. Default on;
-    /// turn it off for logs that are flushed seldom, whose appends would wait for the device.
+    /// Whether appends use direct I/O where supported (ADR 0012). Default on, for logs that flush before acknowledging. Turn it off for
+    /// rarely flushed logs, whose appends would otherwise wait for the disk.
     /// </summary>
     public bool WriteThrough { get; init; } = true;
 
-    /// <summary>Newest state snapshots kept. Default 2: one may turn out to be damaged.</summary>
+    /// <summary>The number of state snapshots to keep. Default 2, in case one is corrupt.</summary>
     public int StateSnapshots { get; init; } = 2;
 
-    /// <summary>
-    /// Where a log begins that does not exist yet: behind a snapshot that came from elsewhere. Default 0. Without effect on a log that exists.
-    /// </summary>
+    /// <summary>The start offset of a new log, for one that follows a received snapshot. Default 0. Ignored for an existing log.</summary>
     public Offset FirstOffset { get; init; } = Offset.Zero;
 
     internal void Check()

@@ -3,8 +3,10 @@ using GoQueue.Storage.Segments;
 
 namespace GoQueue.Storage;
 
-/// <summary>How far a scrub came in one segment. Taken from <see cref="PartitionLog.NextToScrub"/> or a <see cref="ScrubStep"/> of the same log.</summary>
-/// <param name="Segment">Its base offset.</param>
+/// <summary>
+/// The progress of a scrub in one segment, from <see cref="PartitionLog.NextToScrub"/> or a <see cref="ScrubStep"/> of the same log.
+/// </summary>
+/// <param name="Segment">The segment's base offset.</param>
 /// <param name="Position">Byte position of the next batch.</param>
 /// <param name="Next">The offset that is expected there.</param>
 public readonly record struct ScrubPosition(Offset Segment, long Position, Offset Next)
@@ -12,11 +14,13 @@ public readonly record struct ScrubPosition(Offset Segment, long Position, Offse
     internal ScrubPass? Pass { get; init; }
 }
 
-/// <summary>What one pass over a segment reads: this segment, not another that takes its place, up to where it was on the device when the pass began, unless the log is truncated.</summary>
+/// <summary>
+/// The scope of one scrub pass: a specific segment instance, up to its flushed size when the pass began. A truncation invalidates the pass.
+/// </summary>
 internal sealed record ScrubPass(Segment Segment, long EndPosition, Offset End, int Truncations);
 
-/// <summary>What one step of a scrub did.</summary>
-/// <param name="Rest">Where to go on; null when the segment is through, gone or damaged.</param>
-/// <param name="Bytes">Bytes of sound batches read.</param>
-/// <param name="IsDamaged">Something is wrong at the place where the bytes end.</param>
+/// <summary>The result of one scrub step.</summary>
+/// <param name="Rest">The position to continue from; null if the segment is finished, removed or corrupt.</param>
+/// <param name="Bytes">The bytes of valid batches read.</param>
+/// <param name="IsDamaged">True if corruption follows the valid bytes.</param>
 public readonly record struct ScrubStep(ScrubPosition? Rest, int Bytes, bool IsDamaged);

@@ -1,17 +1,17 @@
 namespace GoQueue.Testing;
 
 /// <summary>
-/// The clock of what messages wait for. It runs as the system's does, and can be moved ahead: what was due meanwhile is due then. <see cref="Wall"/> shows the same time of day to those whose
-/// pauses and deadlines are about connections and processes, which live in real time.
+/// The clock for message delays and timeouts. It runs at system speed and can be advanced, which fires all timers that become due.
+/// <see cref="Wall"/> reports the same time of day but has real-time timers, for connection and process timeouts.
 /// </summary>
 internal sealed class BrokerClock : TimeProvider
 {
     private readonly Lock gate = new();
     private readonly HashSet<Alarm> alarms = [];
-    private readonly TimeSpan difference; // of the time of day to the system's, from the start on
+    private readonly TimeSpan difference; // The initial offset from the system time.
     private long aheadTicks;
 
-    /// <param name="now">What the clock begins with; null: the system's time.</param>
+    /// <param name="now">The initial time; null for the system time.</param>
     public BrokerClock(DateTimeOffset? now)
     {
         difference = now is { } begin ? begin - System.GetUtcNow() : TimeSpan.Zero;
@@ -52,12 +52,12 @@ internal sealed class BrokerClock : TimeProvider
         public override DateTimeOffset GetUtcNow() => clock.GetUtcNow();
     }
 
-    /// <summary>A timer of the system that is set again when the clock has moved.</summary>
+    /// <summary>A system timer that is rescheduled when the clock advances.</summary>
     private sealed class Alarm : ITimer
     {
         private readonly BrokerClock clock;
         private readonly ITimer timer;
-        private TimeSpan? dueAt; // under the clock's gate; null when it is not set
+        private TimeSpan? dueAt; // Guarded by the clock's gate. Null if the timer is not armed.
         private TimeSpan period;
 
         public Alarm(BrokerClock clock, TimerCallback callback, object? state)
@@ -115,7 +115,9 @@ internal sealed class BrokerClock : TimeProvider
             return ValueTask.CompletedTask;
         }
 
-        /// <summary>Once for each time that it was set, also when the system's timer ran out while the clock was moved.</summary>
+        /// <summary>
+        /// Returns true once each time the timer is armed, even if the system timer expires while the clock is being advanced.
+        /// </summary>
         private bool Rings()
         {
             lock (clock.gate)

@@ -13,10 +13,10 @@ namespace GoQueue.Testing;
 /// </summary>
 public sealed class TestBroker : IAsyncDisposable
 {
-    /// <summary>What is due within less than this may come together: the clock does not stop more often on its way.</summary>
+    /// <summary>The minimum step when advancing the clock. Work due within one step may run together.</summary>
     private static readonly TimeSpan ShortestStep = TimeSpan.FromSeconds(1);
 
-    /// <summary>After longer gaps a broker does not make up for every run of a schedule.</summary>
+    /// <summary>Caps the step between schedule runs, because after a longer gap the broker does not catch up on every missed run.</summary>
     private static readonly TimeSpan LongestStepBetweenRuns = TimeSpan.FromMinutes(4);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
@@ -95,7 +95,7 @@ public sealed class TestBroker : IAsyncDisposable
             TimeSpan left = time;
             do
             {
-                // Stops at each time at which something is due, so that what follows from it follows from that time.
+                // Stop at each due time, so that follow-up work is scheduled relative to that time.
                 TimeSpan untilNext = await WhenDoneAsync(cancellationToken).ConfigureAwait(false);
                 TimeSpan step = untilNext > shortest ? untilNext : shortest;
                 step = step < left ? step : left;
@@ -146,7 +146,7 @@ public sealed class TestBroker : IAsyncDisposable
         Directory.Delete(folder, recursive: true);
     }
 
-    /// <summary>Until nothing is due; how long until something is.</summary>
+    /// <summary>Waits until all due work is done, and returns the time until the next work is due.</summary>
     private async Task<TimeSpan> WhenDoneAsync(CancellationToken cancellationToken)
     {
         UnixMillis now = UnixMillis.From(clock);

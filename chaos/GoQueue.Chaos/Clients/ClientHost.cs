@@ -10,12 +10,12 @@ using GoQueue.History.Format;
 namespace GoQueue.Chaos.Clients;
 
 /// <summary>
-/// A client in a process of its own, as the harness has it: it can be killed in the middle of an operation, stopped, and started anew. What was open when it was killed ends
-/// as info: nobody knows. The next one is another process with numbers of its own, and reads on where its predecessor ended.
+/// Runs a client in a child process that the harness can kill mid-operation, pause and restart. Operations in flight at a kill are recorded
+/// as info (unknown outcome). The replacement uses new process numbers and resumes reading at its predecessor's offsets.
 /// </summary>
-/// <param name="program">What starts <c>goqueue-chaos</c>; the arguments follow.</param>
+/// <param name="program">The command that starts <c>goqueue-chaos</c>.</param>
 /// <param name="run">Name of the run.</param>
-/// <param name="orderOf">What each process is told: its name and where its reader begins.</param>
+/// <param name="orderOf">Builds each process's configuration from its name and start offsets.</param>
 internal sealed class ClientHost(string name, IReadOnlyList<string> program, string run, IHistoryRecorder recorder, Func<string, IReadOnlyDictionary<int, long>, ClientOrder> orderOf) : IAsyncDisposable
 {
     private static readonly TimeSpan EndPatience = TimeSpan.FromSeconds(45);
@@ -30,22 +30,22 @@ internal sealed class ClientHost(string name, IReadOnlyList<string> program, str
 
     public string Name => name;
 
-    /// <summary>Of the process that runs or ran last.</summary>
+    /// <summary>The ID of the current or most recent process.</summary>
     public int ProcessId { get; private set; }
 
     /// <summary>Events of all its processes so far.</summary>
     public long Events { get; private set; }
 
-    /// <summary>Messages that were sent and not answered yet.</summary>
+    /// <summary>The number of sends in flight.</summary>
     public int OpenSends => open.Values.Count(static asked => asked.Operation == Operation.Send);
 
     /// <summary>Operations that were open when a process was killed.</summary>
     public int LeftOpen { get; private set; }
 
-    /// <summary>It ended without anybody having killed it; null when it did not.</summary>
+    /// <summary>Describes an unexpected exit of the process; null if there was none.</summary>
     public string? Mishap { get; private set; }
 
-    /// <summary>What starts this program again.</summary>
+    /// <summary>Returns the command that starts another instance of this program.</summary>
     public static IReadOnlyList<string> OwnProgram()
     {
         string own = Environment.ProcessPath!;
@@ -73,14 +73,14 @@ internal sealed class ClientHost(string name, IReadOnlyList<string> program, str
         pumping = Task.Run(() => PumpAsync(begun));
     }
 
-    /// <summary>Messages that are sent and not answered yet, at once when there are some, else when the next one goes; 0 when none goes in time.</summary>
+    /// <summary>Waits until a send is in flight and returns how many are, or 0 on timeout.</summary>
     public async Task<int> SomeSendsAsync(TimeSpan patience, CancellationToken cancellationToken)
     {
         long began = Stopwatch.GetTimestamp();
         while (true)
         {
             TaskCompletionSource next = new(TaskCreationOptions.RunContinuationsAsynchronously);
-            Volatile.Write(ref nextSend, next); // before the look: a send that comes after it is told
+            Volatile.Write(ref nextSend, next); // Register before checking, so that no send is missed.
             if (OpenSends is > 0 and var sends)
             {
                 return sends;
@@ -97,7 +97,7 @@ internal sealed class ClientHost(string name, IReadOnlyList<string> program, str
         }
     }
 
-    /// <summary>SIGKILL. Returns when it is gone and everything it had said is in the history.</summary>
+    /// <summary>Sends SIGKILL. Returns once the process has exited and all its events are recorded.</summary>
     public async Task KillAsync()
     {
         mayEnd = true;
@@ -109,8 +109,8 @@ internal sealed class ClientHost(string name, IReadOnlyList<string> program, str
 
     public void Resume() => Signals.Send(ProcessId, Signals.Continue);
 
-    /// <summary>It begins nothing any more; returns when its last operation was answered or given up, and it has ended.</summary>
-    /// <exception cref="HarnessException">It did not end, or had ended by itself.</exception>
+    /// <summary>Stops the client gracefully. Returns once its operations have completed and it has exited.</summary>
+    /// <exception cref="HarnessException">The process did not exit, or had exited unexpectedly.</exception>
     public async Task StopAsync()
     {
         mayEnd = true;
@@ -143,7 +143,7 @@ internal sealed class ClientHost(string name, IReadOnlyList<string> program, str
         process = null;
     }
 
-    /// <summary>Takes what the process says until it ends.</summary>
+    /// <summary>Reads the process's output until it exits.</summary>
     private async Task PumpAsync(Process begun)
     {
         while (await begun.StandardOutput.ReadLineAsync() is { } line)
@@ -175,7 +175,9 @@ internal sealed class ClientHost(string name, IReadOnlyList<string> program, str
         open.Clear();
     }
 
-    /// <summary>Null for a line that was torn by the end of its writer: what it wanted to say did not happen, or is not known.</summary>
+    /// <summary>
+    /// Parses an event. Returns null for a line truncated by the writer's exit; that operation was never sent or has an unknown outcome.
+    /// </summary>
     private static HistoryEvent? TryParse(string line)
     {
         try
@@ -225,7 +227,7 @@ internal sealed class ClientHost(string name, IReadOnlyList<string> program, str
         }
         catch (Exception gone) when (gone is IOException or ObjectDisposedException or InvalidOperationException)
         {
-            // It has ended; its last words are still read.
+            // The process has exited; its remaining output is still read.
         }
     }
 }

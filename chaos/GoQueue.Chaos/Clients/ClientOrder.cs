@@ -1,9 +1,9 @@
 namespace GoQueue.Chaos.Clients;
 
-/// <summary>What a client process is told at its start: the first line it reads, as JSON.</summary>
+/// <summary>The configuration of a client process, sent as JSON in its first input line.</summary>
 internal sealed record ClientOrder
 {
-    /// <summary>Name of its producer; another for each process, for each has an identity of its own.</summary>
+    /// <summary>The producer name, which is unique because each process has its own producer identity.</summary>
     public required string Name { get; init; }
 
     /// <summary>gRPC addresses of the nodes.</summary>
@@ -12,7 +12,7 @@ internal sealed record ClientOrder
     /// <summary>HTTP addresses of the nodes.</summary>
     public required IReadOnlyList<Uri> Addresses { get; init; }
 
-    /// <summary>Workloads of consumer groups that it takes part in, by their names.</summary>
+    /// <summary>The names of the consumer group workloads to run.</summary>
     public required IReadOnlyList<string> Groups { get; init; }
 
     public required string Topic { get; init; }
@@ -25,6 +25,6 @@ internal sealed record ClientOrder
     /// <summary>Messages a second.</summary>
     public required double PerSecond { get; init; }
 
-    /// <summary>Where its reader begins, by partition: where the one before it ended.</summary>
+    /// <summary>The start offset of each partition, where the previous process stopped.</summary>
     public required IReadOnlyDictionary<int, long> Positions { get; init; }
 }

@@ -5,13 +5,13 @@ using GoQueue.History.Format;
 
 namespace GoQueue.Chaos.Clients;
 
-/// <summary>The history as a client process has it: every event is written by the harness before the call returns. Safe from any thread.</summary>
+/// <summary>The history recorder of a client process. Each call blocks until the harness has recorded the event. Thread-safe.</summary>
 internal sealed class RemoteRecorder(TextWriter toHarness) : IHistoryRecorder
 {
     private readonly Lock gate = new();
     private readonly BlockingCollection<string> answers = [];
 
-    /// <summary>An answer of the harness has come.</summary>
+    /// <summary>Delivers a reply from the harness.</summary>
     public void Answer(string line) => answers.Add(line);
 
     public HistoryEvent Record(int process, EventType type, Operation operation, OperationValue value, string? error = null, string? node = null, IReadOnlyDictionary<string, string>? extra = null)

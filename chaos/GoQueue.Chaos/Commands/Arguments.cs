@@ -2,7 +2,10 @@ using System.Globalization;
 
 namespace GoQueue.Chaos.Commands;
 
-/// <summary>Options as <c>--name value</c>, <c>--name=value</c> or, for switches, <c>--name</c> alone; what is asked for is taken away, and what is left over is a mistake.</summary>
+/// <summary>
+/// Parses options of the form <c>--name value</c>, <c>--name=value</c> or, for switches, <c>--name</c>. Reading an option consumes it, and
+/// any leftover option is an error.
+/// </summary>
 internal sealed class Arguments
 {
     private static readonly string[] Switches = ["--soak", "--plain", "--json", "--log-only", "--dry-run"];
@@ -33,7 +36,7 @@ internal sealed class Arguments
         }
     }
 
-    /// <summary>What is no option: file names.</summary>
+    /// <summary>The positional arguments, which are file names.</summary>
     public List<string> Words { get; } = [];
 
     public string? Text(string name)
@@ -62,7 +65,7 @@ internal sealed class Arguments
             : throw new UsageException($"{name} takes a number from {least} to {most}, not '{text}'");
     }
 
-    /// <exception cref="UsageException">Something is left that nobody asked for.</exception>
+    /// <exception cref="UsageException">An unknown option or extra argument remains.</exception>
     public void Finish(int words = 0)
     {
         if (given.Count > 0)

@@ -4,16 +4,16 @@ using GoQueue.Chaos.Workloads.Kafka;
 
 namespace GoQueue.Chaos.Commands;
 
-/// <summary>A command line that cannot be understood; the message says how it is meant.</summary>
+/// <summary>An invalid command line. The message describes the correct usage.</summary>
 internal sealed class UsageException(string message) : Exception(message);
 
-/// <summary>What <c>run</c> is told.</summary>
+/// <summary>The options of <c>run</c>.</summary>
 internal sealed record ChaosOptions
 {
     private const string Native = "native";
     private const string Kafka = "kafka";
 
-    /// <summary>Folder of goqueue-server; that of this program unless told otherwise.</summary>
+    /// <summary>The directory of goqueue-server; by default, that of this program.</summary>
     public required string Bin { get; init; }
 
     /// <summary>The program that the nodes run; null for goqueue-server in <see cref="Bin"/>.</summary>
@@ -24,7 +24,7 @@ internal sealed record ChaosOptions
 
     public int Seed { get; init; }
 
-    /// <summary>Of each trial, from the first client to the last fault.</summary>
+    /// <summary>The length of each trial, from the start of the clients to the last fault.</summary>
     public TimeSpan Length { get; init; } = TimeSpan.FromSeconds(60);
 
     /// <summary>Faults that get a trial of their own: names, or <c>all</c>, or <c>none</c> for a trial without any.</summary>
@@ -35,7 +35,7 @@ internal sealed record ChaosOptions
     /// <summary>Single faults and pairs that happen one after the other in one trial.</summary>
     public int PerTrial { get; init; } = 1;
 
-    /// <summary>Of the trials that all this makes, the one to run; null for all.</summary>
+    /// <summary>The only trial to run; null runs all.</summary>
     public string? Only { get; init; }
 
     /// <summary>Names the trials and runs none.</summary>
@@ -46,7 +46,7 @@ internal sealed record ChaosOptions
     /// <summary>Mixtures with fresh seeds until stopped.</summary>
     public bool IsSoak { get; init; }
 
-    /// <summary>Loopback and signals only, also where more could be had.</summary>
+    /// <summary>Whether to use only loopback networking and signals, even if the machine supports more.</summary>
     public bool IsPlain { get; init; }
 
     public int Nodes { get; init; } = 3;
@@ -59,10 +59,10 @@ internal sealed record ChaosOptions
     /// <summary>Names and HTTP addresses of the nodes of a cluster that runs already; empty for one of our own.</summary>
     public IReadOnlyList<(string Name, Uri Address)> Attach { get; init; } = [];
 
-    /// <summary>With attach: the command for each deed (kill, start, pause, resume, cut, heal).</summary>
+    /// <summary>For an attached cluster: the command for each action (kill, start, pause, resume, cut, heal).</summary>
     public IReadOnlyDictionary<string, string> Hooks { get; init; } = new Dictionary<string, string>();
 
-    /// <exception cref="UsageException">Something is not understood.</exception>
+    /// <exception cref="UsageException">An argument is invalid.</exception>
     public static ChaosOptions Parse(IReadOnlyList<string> arguments, string ownFolder, int freshSeed)
     {
         Arguments given = new(arguments);

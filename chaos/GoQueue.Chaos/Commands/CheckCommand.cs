@@ -5,12 +5,12 @@ using GoQueue.History.Checking;
 
 namespace GoQueue.Chaos.Commands;
 
-/// <summary><c>check</c>: judges a history file.</summary>
+/// <summary><c>check</c>: checks a history file.</summary>
 internal static class CheckCommand
 {
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { WriteIndented = true, Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase) } };
 
-    /// <summary>Answers the exit code: 0 valid, 1 invalid, 2 unknown.</summary>
+    /// <summary>Returns the exit code: 0 valid, 1 invalid, 2 unknown.</summary>
     public static int Run(Arguments given, TextWriter output)
     {
         bool isJson = given.Switch("--json");

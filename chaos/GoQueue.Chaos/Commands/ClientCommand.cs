@@ -8,7 +8,10 @@ using GoQueue.Harness.Clusters;
 
 namespace GoQueue.Chaos.Commands;
 
-/// <summary><c>client</c>: a sender, a reader, a worker, a member of a group and a pipeline in a process of their own; started by a run, which kills and stops them. Ends with the run, however that ends.</summary>
+/// <summary>
+/// <c>client</c>: runs a producer, a consumer, a queue worker, a group member and a pipeline in a child process that the harness kills and
+/// pauses. Exits whenever the harness does.
+/// </summary>
 internal static class ClientCommand
 {
     private const int Lanes = 4;
@@ -17,7 +20,8 @@ internal static class ClientCommand
     {
         _ = given.Text(ClientLines.RunArgument);
         given.Finish();
-        using PosixSignalRegistration interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, static signal => signal.Cancel = true); // the run decides
+        // The harness decides when to stop.
+        using PosixSignalRegistration interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, static signal => signal.Cancel = true);
         ClientOrder order = JsonSerializer.Deserialize<ClientOrder>(await Console.In.ReadLineAsync() ?? throw new UsageException("the client command is for internal use by a run"), JsonSerializerOptions.Web)!;
         using CancellationTokenSource stop = new();
         RemoteRecorder recorder = new(new StreamWriter(Console.OpenStandardOutput()));
@@ -32,7 +36,8 @@ internal static class ClientCommand
         GroupClients groups = new(new AnyNode(rest, () => order.Addresses), plan, recorder);
         Worker? worker = order.Groups.Contains("queue") ? groups.Worker(order.Name, Random.Shared) : null;
         Member? member = order.Groups.Contains("group") ? groups.Member(Random.Shared) : null;
-        string lasting = $"pipeline-{order.Name.Split('.')[0]}"; // the same after a restart, so that what a killed one left open is aborted
+        // Stable across restarts, so that a killed process's open transaction is aborted.
+        string lasting = $"pipeline-{order.Name.Split('.')[0]}";
         Pipeline? pipeline = order.Groups.Contains("pipeline") ? new Pipeline(() => order.Endpoints, plan, recorder, lasting, Random.Shared, stop.Token) : null;
         await Task.WhenAll(
             Task.Run(() => sender.RunAsync(stop.Token)), Task.Run(() => poller.RunAsync(stop.Token)),
@@ -55,6 +60,6 @@ internal static class ClientCommand
             }
         }
 
-        Environment.Exit(3); // the run is gone
+        Environment.Exit(3); // the harness has exited
     }
 }

@@ -4,7 +4,7 @@ using GoQueue.History.Format;
 
 namespace GoQueue.Chaos.Commands;
 
-/// <summary><c>export</c>: a history for checkers that nobody here wrote.</summary>
+/// <summary><c>export</c>: exports a history for third-party checkers.</summary>
 internal static class ExportCommand
 {
     public static int Run(Arguments given)

@@ -3,7 +3,7 @@ using GoQueue.History.Generation;
 
 namespace GoQueue.Chaos.Commands;
 
-/// <summary><c>model</c>: a history of a broker that does everything right, of any length; for measurements of the checker.</summary>
+/// <summary><c>model</c>: generates a history of any length from a correct model broker, for benchmarking the checker.</summary>
 internal static class ModelCommand
 {
     public static int Run(Arguments given)

@@ -7,7 +7,7 @@ using GoQueue.History.Mutation;
 
 namespace GoQueue.Chaos.Commands;
 
-/// <summary><c>mutate</c>: breaks a valid history in every way that can be observed in it, and says whether the checker saw it.</summary>
+/// <summary><c>mutate</c>: injects every applicable anomaly into a valid history and reports whether the checker detects it.</summary>
 internal static class MutateCommand
 {
     public static int Run(Arguments given)

@@ -5,7 +5,7 @@ using GoQueue.History.Report;
 
 namespace GoQueue.Chaos.Commands;
 
-/// <summary><c>report</c>: makes the page over histories that are there, of one run or of several.</summary>
+/// <summary><c>report</c>: generates an HTML report from the histories of one or more runs.</summary>
 internal static class ReportCommand
 {
     private const int MaxHistories = 1000;

@@ -12,7 +12,7 @@ using GoQueue.History.Report;
 
 namespace GoQueue.Chaos.Commands;
 
-/// <summary><c>run</c>: trials one after the other, a line for each, and one line at the end.</summary>
+/// <summary><c>run</c>: runs trials sequentially and prints one line per trial and a summary.</summary>
 internal sealed class RunCommand(ChaosOptions options)
 {
     private const int MaxReports = 500;
@@ -22,7 +22,7 @@ internal sealed class RunCommand(ChaosOptions options)
     private readonly List<TrialReport> reports = [];
     private readonly List<string> notPossible = [];
 
-    /// <summary>Answers the exit code: 0 valid, 1 invalid, 2 unknown.</summary>
+    /// <summary>Returns the exit code: 0 valid, 1 invalid, 2 unknown.</summary>
     public async Task<int> RunAsync()
     {
         using PosixSignalRegistration interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Interrupt);
@@ -114,7 +114,9 @@ internal sealed class RunCommand(ChaosOptions options)
         Console.WriteLine($"  {Word(judgement.Valid)}: {string.Join(", ", judgement.Verdict.Operations.Where(count => count.Invoked > 0).Select(count => $"{count.Operation} {count.Ok}/{count.Fail}/{count.Info}"))} (ok/fail/info)");
     }
 
-    /// <summary>After each trial, so that a run always has its page. Of a long soak the oldest sound trials are forgotten; each has its own page.</summary>
+    /// <summary>
+    /// Updates the reports after each trial. In a long soak, the run report drops the oldest valid trials, which keep their own reports.
+    /// </summary>
     private void WriteReports(Judgement judgement)
     {
         reports.Add(RunReports.WriteTrial(judgement));
@@ -139,7 +141,7 @@ internal sealed class RunCommand(ChaosOptions options)
         return new TestBedMaker(options.Server ?? options.Bin, folder, RunName.Own, needs, options.Settings, options.Workload.IsOverKafka);
     }
 
-    /// <summary>The faults that can be had, and why not the others.</summary>
+    /// <summary>Returns the supported faults and records why the others are unsupported.</summary>
     private IEnumerable<FaultKind> Possible(Abilities abilities, Dictionary<string, string> leftOut)
     {
         foreach (FaultKind kind in Catalogue.All)
@@ -211,10 +213,10 @@ internal sealed class RunCommand(ChaosOptions options)
         possible.FirstOrDefault(kind => kind.Name == name)
         ?? (leftOut.TryGetValue(name, out string? why) ? throw new HarnessException($"{name} is not possible here: {why}") : throw new UsageException($"unknown fault '{name}'; see: goqueue verify list"));
 
-    /// <summary>One line over everything.</summary>
+    /// <summary>Prints the summary line and returns the exit code.</summary>
     private int Conclude()
     {
-        // An interrupted soak is judged by the trials that came to their end.
+        // An interrupted soak counts only trials that completed or are invalid.
         Judgement[] counted = options.IsSoak ? [.. judgements.Where(judgement => judgement.Outcome.IsWhole || judgement.Valid == Validity.False)] : [.. judgements];
         Validity valid = counted.Any(judgement => judgement.Valid == Validity.False) ? Validity.False
             : counted.Length == 0 || counted.Any(judgement => judgement.Valid == Validity.Unknown) || (stop.IsCancellationRequested && !options.IsSoak) ? Validity.Unknown

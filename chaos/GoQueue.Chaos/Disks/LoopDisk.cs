@@ -4,8 +4,8 @@ using GoQueue.Harness;
 namespace GoQueue.Chaos.Disks;
 
 /// <summary>
-/// A small ext4 file system of one node, in a file that a loop device shows as a disk. The file stands for the platter: what the file system has flushed is in it, what it
-/// has not is only in memory and can be taken away.
+/// A node's small ext4 file system on a loop device. The backing file acts as the physical disk: it holds the fsynced data, while other
+/// writes may exist only in memory and can be discarded.
 /// </summary>
 internal sealed class LoopDisk : IAsyncDisposable
 {
@@ -55,7 +55,7 @@ internal sealed class LoopDisk : IAsyncDisposable
         }
     }
 
-    /// <summary>From here on nothing reaches the platter and nothing can be read; what was not flushed is lost. Every call of a process on it fails with EIO.</summary>
+    /// <summary>Shuts the file system down. Unsynced data is lost, and all further I/O fails with EIO.</summary>
     public void ShutDown()
     {
         int error = NativeMethods.ShutDownFileSystem(Folder);
@@ -65,7 +65,7 @@ internal sealed class LoopDisk : IAsyncDisposable
         }
     }
 
-    /// <summary>After <see cref="ShutDown"/>: the file system as the platter has it. No process may stand on it.</summary>
+    /// <summary>Remounts the file system from its backing file after <see cref="ShutDown"/>. No process may be using it.</summary>
     public async Task RemountAsync()
     {
         // A process that was killed may still be closing its files.
@@ -73,7 +73,7 @@ internal sealed class LoopDisk : IAsyncDisposable
         await MountAsync();
     }
 
-    /// <summary>Takes all the room that is left.</summary>
+    /// <summary>Fills all free disk space.</summary>
     public void Fill()
     {
         byte[] zeros = new byte[BallastPieceBytes];
@@ -91,7 +91,7 @@ internal sealed class LoopDisk : IAsyncDisposable
         }
     }
 
-    /// <summary>Whether a file of some size cannot be written.</summary>
+    /// <summary>Returns whether writing a probe file fails.</summary>
     public bool IsFull()
     {
         string probe = Path.Combine(Folder, "probe");
@@ -110,7 +110,7 @@ internal sealed class LoopDisk : IAsyncDisposable
         }
     }
 
-    /// <summary>Gives back the room that <see cref="Fill"/> took.</summary>
+    /// <summary>Frees the space that <see cref="Fill"/> used.</summary>
     public void Free() => File.Delete(Path.Combine(Folder, Ballast));
 
     public async ValueTask DisposeAsync()

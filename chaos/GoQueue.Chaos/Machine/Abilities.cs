@@ -2,14 +2,14 @@ using GoQueue.Chaos.Nemesis;
 
 namespace GoQueue.Chaos.Machine;
 
-/// <summary>What a fault needs of the machine.</summary>
+/// <summary>The machine capabilities that a fault requires.</summary>
 [Flags]
 internal enum Needs
 {
-    /// <summary>Signals to processes; always there.</summary>
+    /// <summary>Only process signals, which are always available.</summary>
     Nothing = 0,
 
-    /// <summary>A network of its own for each node, cut by nftables.</summary>
+    /// <summary>A network namespace per node, partitioned with nftables.</summary>
     Network = 1,
 
     /// <summary>Bandwidth bounds on links (tc).</summary>
@@ -21,12 +21,12 @@ internal enum Needs
     /// <summary>Control groups.</summary>
     Groups = 8,
 
-    /// <summary>A C compiler, for a library that shows nodes another wall clock.</summary>
+    /// <summary>A C compiler, for the library that fakes a node's wall clock.</summary>
     Clock = 16,
 }
 
-/// <summary>What this machine lets us do, and why not the rest.</summary>
-/// <param name="Obstacles">By what cannot be had, why not and what to do about it.</param>
+/// <summary>The fault-injection capabilities of this machine.</summary>
+/// <param name="Obstacles">The reason and remedy for each missing capability.</param>
 internal sealed record Abilities(IReadOnlyDictionary<Needs, string> Obstacles)
 {
     /// <summary>Nothing but signals: what a run on loopback has.</summary>
@@ -84,7 +84,7 @@ internal sealed record Abilities(IReadOnlyDictionary<Needs, string> Obstacles)
         }
     }
 
-    /// <summary>In a container without the right to make networks root is not enough.</summary>
+    /// <summary>Checks that network namespaces work. In an unprivileged container, root is not enough.</summary>
     private static async Task<string?> NamespaceObstacleAsync()
     {
         string probe = new RunName(Environment.ProcessId).Namespace("probe");

@@ -4,8 +4,7 @@ using GoQueue.Harness;
 namespace GoQueue.Chaos.Machine;
 
 /// <summary>
-/// A control group for one node: bounds on its share of the processor, its memory and its disk. Knows both layouts: one tree for all (version 2) and one for each
-/// controller (version 1).
+/// A cgroup that limits one node's CPU, memory and disk bandwidth. Supports cgroup v2 (unified) and v1 (one hierarchy per controller).
 /// </summary>
 internal sealed class ControlGroup
 {
@@ -19,7 +18,7 @@ internal sealed class ControlGroup
 
     private static bool IsUnified => File.Exists($"{Root}/cgroup.controllers");
 
-    /// <summary>Why there can be none here; null when there can.</summary>
+    /// <summary>Returns why cgroups are unavailable, or null if they are available.</summary>
     public static string? Obstacle()
     {
         if (!NativeMethods.IsRoot)
@@ -65,13 +64,13 @@ internal sealed class ControlGroup
     public static IEnumerable<string> Names() =>
         (IsUnified ? [Root] : OldControllers.Select(controller => $"{Root}/{controller}")).Where(Directory.Exists).SelectMany(Directory.GetDirectories).Select(folder => Path.GetFileName(folder)!).Distinct();
 
-    /// <summary>What starts a program inside.</summary>
+    /// <summary>Returns the command prefix that runs a program in this cgroup.</summary>
     public IReadOnlyList<string> Into() =>
     [
         "sh", "-c", string.Join("; ", Folders(name).Select(folder => $"echo $$ > {folder}/cgroup.procs")) + "; exec \"$@\"", "sh",
     ];
 
-    /// <summary>At most this share of one processor; null for no bound.</summary>
+    /// <summary>Limits the cgroup to a fraction of one CPU; null removes the limit.</summary>
     public void BoundProcessor(double? share)
     {
         string quota = share is { } part ? Text((long)(part * PeriodMicroseconds)) : IsUnified ? "max" : "-1";
@@ -85,7 +84,7 @@ internal sealed class ControlGroup
         }
     }
 
-    /// <summary>How often it was held back for the processor so far.</summary>
+    /// <summary>Returns how often the cgroup has been CPU-throttled.</summary>
     public long TimesThrottled() => Statistic("cpu", "cpu.stat", "nr_throttled");
 
     /// <summary>Bytes it holds now, the page cache of its files included.</summary>
@@ -94,8 +93,11 @@ internal sealed class ControlGroup
     /// <summary>Bytes that are not page cache.</summary>
     public long OwnMemoryBytes() => Statistic("memory", "memory.stat", IsUnified ? "anon" : "total_rss");
 
-    /// <summary>At most about so many bytes; null for no bound. Version 2 slows the group down above it, version 1 gives its page cache away and, when that does not do, lets the system end it.</summary>
-    /// <returns>False when the group holds more now than it could give away.</returns>
+    /// <summary>
+    /// Sets the memory limit; null removes it. Above the limit, v2 throttles the cgroup, and v1 reclaims its page cache and then invokes
+    /// the OOM killer.
+    /// </summary>
+    /// <returns>False if usage cannot be reduced to the limit.</returns>
     public bool TryBoundMemory(long? bytes)
     {
         try
@@ -109,13 +111,13 @@ internal sealed class ControlGroup
         }
     }
 
-    /// <summary>How often it ran into the bound of its memory so far.</summary>
+    /// <summary>Returns how often the cgroup has hit its memory limit.</summary>
     public long TimesShortOfMemory() => IsUnified ? Statistic("memory", "memory.events", "high") : long.Parse(Read("memory", "memory.failcnt"), CultureInfo.InvariantCulture);
 
-    /// <summary>How many of its processes the system has ended for want of memory so far.</summary>
+    /// <summary>Returns the number of OOM kills.</summary>
     public long TimesEnded() => Statistic("memory", IsUnified ? "memory.events" : "memory.oom_control", "oom_kill");
 
-    /// <summary>At most so many bytes a second to and from a device, as <c>major:minor</c>; null for no bound.</summary>
+    /// <summary>Limits the read and write bandwidth of a block device, given as <c>major:minor</c>; null removes the limit.</summary>
     public void BoundDisk(string device, long? bytesPerSecond)
     {
         if (IsUnified)
@@ -135,12 +137,12 @@ internal sealed class ControlGroup
     public static IEnumerable<int> Processes(string folder) =>
         File.ReadAllLines(Path.Combine(folder, "cgroup.procs")).Where(line => line.Length > 0).Select(line => int.Parse(line, CultureInfo.InvariantCulture));
 
-    /// <summary>Takes it away; its processes must have ended.</summary>
+    /// <summary>Removes the cgroup. Its processes must have exited.</summary>
     public async Task RemoveAsync()
     {
         foreach (string folder in Folders(name).ToList())
         {
-            // A process that ended may count as there for a moment.
+            // An exited process may stay in the cgroup briefly.
             await Wait.UntilAsync($"{folder} is removed", TimeSpan.FromSeconds(5), () => Task.FromResult(TryRemove(folder)), CancellationToken.None);
         }
     }

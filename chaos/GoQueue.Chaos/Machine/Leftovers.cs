@@ -5,9 +5,9 @@ using GoQueue.Chaos.Nemesis;
 
 namespace GoQueue.Chaos.Machine;
 
-/// <summary>What the system holds under names of ours, of whichever run.</summary>
+/// <summary>The system resources that belong to any harness run.</summary>
 /// <param name="Servers">Processes, with the run that their command line names.</param>
-/// <param name="Loops">Loop devices with the file behind each.</param>
+/// <param name="Loops">Loop devices and their backing files.</param>
 /// <param name="Mounts">Device and folder.</param>
 internal sealed record Inventory(
     IReadOnlyList<string> Namespaces,
@@ -17,7 +17,7 @@ internal sealed record Inventory(
     IReadOnlyList<(string Device, string Folder)> Mounts,
     IReadOnlyList<(int Process, RunName Run)> Servers);
 
-/// <summary>What to take away, in the order in which it can be.</summary>
+/// <summary>The resources to remove, in dependency order.</summary>
 internal sealed record CleaningPlan(
     IReadOnlyList<int> Servers,
     IReadOnlyList<string> Namespaces,
@@ -30,7 +30,7 @@ internal sealed record CleaningPlan(
 
     public bool IsEmpty => Count == 0;
 
-    /// <summary>Everything of runs whose process is gone. Folders of a run that was killed are known by the name of the run in their path.</summary>
+    /// <summary>Selects the resources of runs whose process has exited. Directories are attributed by the run name in their path.</summary>
     public static CleaningPlan For(Inventory found, Func<int, bool> isAlive)
     {
         string[] loops = [.. found.Loops.Where(loop => OwnerOf(loop.File) is { } owner && !isAlive(owner.ProcessId)).Select(loop => loop.Device)];
@@ -49,10 +49,10 @@ internal sealed record CleaningPlan(
     private static RunName? OwnerOf(string path) => path.Split('/').Select(RunName.Of).FirstOrDefault(owner => owner is not null);
 }
 
-/// <summary>Takes away what runs left behind that were killed. What belongs to a process that lives is never touched.</summary>
+/// <summary>Removes the resources that killed runs have leaked. Never touches those of a running process.</summary>
 internal static class Leftovers
 {
-    /// <summary>Answers how many things were taken away.</summary>
+    /// <summary>Returns the number of resources removed.</summary>
     public static async Task<int> CleanAsync()
     {
         CleaningPlan plan = CleaningPlan.For(await TakeStockAsync(), process => Processes.IsThere(process));
@@ -114,7 +114,9 @@ internal static class Leftovers
             [.. ServersOf()]);
     }
 
-    /// <summary>Servers that were started by a run, whose cluster id is its name, and its clients, which are told it.</summary>
+    /// <summary>
+    /// Finds the server and client processes of all runs by the run name in their command line. Servers use it as the cluster ID.
+    /// </summary>
     private static IEnumerable<(int Process, RunName Run)> ServersOf()
     {
         foreach (string folder in Directory.GetDirectories("/proc"))

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace GoQueue.Chaos.Machine;
 
-/// <summary>The few calls of the C library that .NET has no equal for.</summary>
+/// <summary>C library functions that have no .NET equivalent.</summary>
 internal static partial class NativeMethods
 {
     private const int ReadOnly = 0;
@@ -12,7 +12,7 @@ internal static partial class NativeMethods
 
     public static bool IsRoot => EffectiveUser() == 0;
 
-    /// <summary>The calling thread belongs to another network namespace from here on. Sockets it makes do too.</summary>
+    /// <summary>Moves the calling thread, and the sockets that it later creates, into a network namespace.</summary>
     public static int EnterNetwork(string path)
     {
         int descriptor = Open(path, ReadOnly);
@@ -26,7 +26,7 @@ internal static partial class NativeMethods
         return outcome;
     }
 
-    /// <summary>The ext4 or XFS file system of this folder does nothing from here on: no write, no flush, no read. Answers an error number, or 0.</summary>
+    /// <summary>Shuts down the folder's ext4 or XFS file system, so that all I/O fails. Returns errno, or 0.</summary>
     public static unsafe int ShutDownFileSystem(string folder)
     {
         int descriptor = Open(folder, ReadOnly);

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace GoQueue.Chaos.Machine;
 
 /// <summary>
-/// The name that everything a run puts into the system begins with: <c>gqc</c> and the process id. It says whose it is, so that a later run can tell what was left
-/// behind by one that was killed. At most 10 characters: names of network links have 15.
+/// The name prefix of a run's system resources: <c>gqc</c> and the process ID. It lets a later run find what a killed run leaked. At most
+/// 10 characters, because network interface names are limited to 15.
 /// </summary>
 internal readonly record struct RunName(int ProcessId)
 {
@@ -16,14 +16,14 @@ internal readonly record struct RunName(int ProcessId)
 
     public string Namespace(string node) => $"{this}-{node}";
 
-    /// <summary>The end of the link that stays with us; <paramref name="number"/> from 1.</summary>
+    /// <summary>The name of the host end of a veth pair; <paramref name="number"/> starts at 1.</summary>
     public string Link(int number) => $"{this}v{number.ToString(CultureInfo.InvariantCulture)}";
 
     public string Group(string node) => $"{this}-{node}";
 
     public override string ToString() => Prefix + ProcessId.ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>Whose a thing of this name is; null when it is none of ours.</summary>
+    /// <summary>Returns the run that owns a named resource, or null if no run does.</summary>
     public static RunName? Of(string thing)
     {
         if (!thing.StartsWith(Prefix, StringComparison.Ordinal))

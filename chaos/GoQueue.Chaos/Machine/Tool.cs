@@ -4,20 +4,20 @@ using GoQueue.Harness;
 
 namespace GoQueue.Chaos.Machine;
 
-/// <summary>How a program of the system ended, and what it said.</summary>
+/// <summary>The exit code and output of a system tool.</summary>
 /// <param name="Code">-1: it could not be started.</param>
 internal sealed record ToolResult(int Code, string Output, string Errors)
 {
     public bool IsOk => Code == 0;
 }
 
-/// <summary>Programs of the system (<c>ip</c>, <c>nft</c>, <c>mount</c>, ...), run to their end.</summary>
+/// <summary>Runs system tools (<c>ip</c>, <c>nft</c>, <c>mount</c>, ...) to completion.</summary>
 internal static class Tool
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan OutputPatience = TimeSpan.FromSeconds(2);
 
-    /// <exception cref="HarnessException">It ended with another code than 0.</exception>
+    /// <exception cref="HarnessException">The tool failed.</exception>
     public static async Task<string> RunAsync(string program, params string[] arguments)
     {
         ToolResult result = await TryAsync(program, arguments);
@@ -26,7 +26,7 @@ internal static class Tool
 
     public static Task<ToolResult> TryAsync(string program, params string[] arguments) => FeedAsync(program, null, arguments);
 
-    /// <summary>The same, with <paramref name="input"/> on standard input.</summary>
+    /// <summary>Runs a tool with <paramref name="input"/> on standard input.</summary>
     public static async Task<ToolResult> FeedAsync(string program, string? input, params string[] arguments)
     {
         try
@@ -44,7 +44,7 @@ internal static class Tool
             Task<string> output = process.StandardOutput.ReadToEndAsync();
             Task<string> errors = process.StandardError.ReadToEndAsync();
             await process.WaitForExitAsync().WaitAsync(Patience);
-            // What it left running in the background may hold its output open for ever.
+            // A background child may keep the output pipes open indefinitely.
             await ((Task)Task.WhenAll(output, errors)).WaitAsync(OutputPatience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return new ToolResult(process.ExitCode, output.IsCompletedSuccessfully ? await output : string.Empty, errors.IsCompletedSuccessfully ? await errors : string.Empty);
         }

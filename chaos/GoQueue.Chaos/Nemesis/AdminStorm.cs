@@ -3,8 +3,8 @@ using GoQueue.Harness.Clusters;
 namespace GoQueue.Chaos.Nemesis;
 
 /// <summary>
-/// One administrative request after the other, to nodes in turn, whatever they answer: leaderships handed on, the controller moved, preferred leaders, or replicas
-/// reassigned to other nodes.
+/// Sends a stream of admin requests to the nodes, regardless of the responses: leader transfers, controller transfers, preferred leader
+/// elections or replica reassignments.
 /// </summary>
 internal sealed class AdminStorm(TestBed bed, Random random, AdminStorm.Sort sort) : Fault
 {
@@ -17,7 +17,7 @@ internal sealed class AdminStorm(TestBed bed, Random random, AdminStorm.Sort sor
     private int asked;
     private string last = "nothing";
 
-    /// <summary>What is asked for.</summary>
+    /// <summary>The kind of request.</summary>
     internal enum Sort
     {
         Leaders,

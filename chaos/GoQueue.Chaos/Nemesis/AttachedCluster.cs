@@ -5,7 +5,9 @@ using GoQueue.Harness.Clusters;
 
 namespace GoQueue.Chaos.Nemesis;
 
-/// <summary>A cluster that somebody else runs. It stays as it is: only topics of ours come and go, and faults are what the hooks do.</summary>
+/// <summary>
+/// An externally managed cluster. The harness only creates and deletes its own topics, and injects faults through the operator's hooks.
+/// </summary>
 internal sealed class AttachedCluster(IReadOnlyList<(string Name, Uri Address)> members, string scratch, bool hasKafka) : ITestBedMaker
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
@@ -44,7 +46,7 @@ internal sealed class AttachedCluster(IReadOnlyList<(string Name, Uri Address)> 
         }
     }
 
-    /// <summary>Asks the nodes, which must all be members of one cluster that is there.</summary>
+    /// <summary>Queries the ports of the nodes, which must all belong to one running cluster.</summary>
     private async Task<IReadOnlyDictionary<string, (int Grpc, int Kafka)>> PortsAsync(CancellationToken cancellationToken)
     {
         using HttpClient http = new() { Timeout = Patience };

@@ -27,7 +27,7 @@ internal abstract class ClientFault(TestBed bed, Random random) : Fault
     protected abstract Task HappenAsync();
 }
 
-/// <summary>SIGKILL of a client; another process goes on in its place at the end.</summary>
+/// <summary>Kills a client with SIGKILL and starts a replacement when the fault ends.</summary>
 internal sealed class ClientKill(TestBed bed, Random random) : ClientFault(bed, random)
 {
     private int leftOpen;

@@ -5,7 +5,8 @@ using GoQueue.Harness;
 namespace GoQueue.Chaos.Nemesis;
 
 /// <summary>
-/// The wall clock of a node jumps, or runs fast or slow; its monotonic clock stays right (<see cref="WallClock"/>). Seen by the Date of an answer.
+/// Makes a node's wall clock jump or drift, leaving its monotonic clock intact (<see cref="WallClock"/>). Verified through the HTTP Date
+/// header.
 /// </summary>
 internal sealed class ClockFault(TestBed bed, Random random, bool isDrift) : Fault
 {
@@ -19,12 +20,12 @@ internal sealed class ClockFault(TestBed bed, Random random, bool isDrift) : Fau
 
     public override bool IsHidden => victim is not null && bed.IsTaken(victim.Node.Id);
 
-    /// <summary>Before the node starts: its clock is right.</summary>
+    /// <summary>Initializes the clock file with no skew, before the node starts.</summary>
     public static void Prepare(string file) => File.WriteAllText(file, Right + "\n");
 
     public override Task BeginAsync(CancellationToken cancellationToken)
     {
-        // Not taken: whatever else happens to a node may happen while its clock is wrong.
+        // The node is not reserved, so other faults may hit it while its clock is skewed.
         victim = bed.Grounds[random.Next(bed.Grounds.Count)];
         int seconds = random.Next(30, MostSeconds) * (random.Next(2) == 0 ? 1 : -1);
         shown = isDrift
@@ -65,7 +66,7 @@ internal sealed class ClockFault(TestBed bed, Random random, bool isDrift) : Fau
         }
     }
 
-    /// <summary>Null: the node does not answer. One that starts has the clock that the file says.</summary>
+    /// <summary>Returns the node's clock skew, or null if it does not respond. A starting node takes its clock from the file.</summary>
     private async Task<TimeSpan?> OffAsync(Ground ground, CancellationToken cancellationToken)
     {
         try

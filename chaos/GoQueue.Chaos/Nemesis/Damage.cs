@@ -4,8 +4,9 @@ using GoQueue.Harness.Clusters;
 namespace GoQueue.Chaos.Nemesis;
 
 /// <summary>
-/// Files of a node are damaged, while it is down or while it runs. Always the same node in a run, so that no partition is damaged on a majority. A node that cannot
-/// go on with them, or no longer votes because of them, is given an empty disk at the end, as its operator would do; one whose metadata log stopped is restarted first.
+/// Corrupts files of a stopped or running node. A run always uses the same node, so no partition is corrupted on a majority. Afterwards the
+/// harness acts as an operator would: it restarts a node whose metadata log has failed, and wipes a node that cannot start or no longer
+/// votes.
 /// </summary>
 internal sealed class Damage(TestBed bed, Random random, DamageHow how, bool isRunning) : NodeFault(bed, random, 1)
 {
@@ -14,10 +15,12 @@ internal sealed class Damage(TestBed bed, Random random, DamageHow how, bool isR
     private static readonly TimeSpan FilePatience = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>What a server says whose vote file is gone: it follows, and its operator is to give it an empty disk.</summary>
+    /// <summary>The log text of a server that lost its vote file. It only follows until an operator wipes its disk.</summary>
     private const string VotesNoMore = "does not vote in it; remove it from the cluster";
 
-    /// <summary>What a server says whose metadata log was damaged while it ran: it takes no part in the quorum any more, and its operator is to restart it.</summary>
+    /// <summary>
+    /// The log text of a server whose metadata log was corrupted while running. It leaves the quorum until an operator restarts it.
+    /// </summary>
     private const string MetadataStopped = "The metadata log failed and takes no more commands; restart the node";
 
     private readonly List<string> damaged = [];
@@ -29,7 +32,7 @@ internal sealed class Damage(TestBed bed, Random random, DamageHow how, bool isR
 
     protected override async Task HappenAsync(CancellationToken cancellationToken)
     {
-        // A node that was given an empty disk a moment ago has nothing yet.
+        // A recently wiped node has no segments yet.
         await DataFiles.AreThereAsync(Data, DamageWhat.Segments, cancellationToken);
         if (!isRunning)
         {
@@ -54,10 +57,12 @@ internal sealed class Damage(TestBed bed, Random random, DamageHow how, bool isR
 
     protected override Task HealAsync(CancellationToken cancellationToken) => RepairAsync(Bed, Victims[0].Node, cancellationToken);
 
-    /// <summary>It runs, and its metadata log does not any more.</summary>
+    /// <summary>Returns whether the node is running but its metadata log has failed.</summary>
     public static bool SaysThatItStopped(Node node) => node.IsRunning && node.LoggedInThisLife(MetadataStopped);
 
-    /// <summary>What the operator of a node with damaged files does, as far as it is needed now; some of it shows only when the fault is over.</summary>
+    /// <summary>
+    /// Performs the operator actions that a corrupted node currently needs. Some corruption surfaces only after the fault has ended.
+    /// </summary>
     public static async Task RepairAsync(TestBed bed, Node node, CancellationToken cancellationToken)
     {
         if (node.IsRunning && !SaysThatItStopped(node))
@@ -84,7 +89,7 @@ internal sealed class Damage(TestBed bed, Random random, DamageHow how, bool isR
         }
     }
 
-    /// <summary>One file each of one or two sorts, whichever can be changed; says whether any was.</summary>
+    /// <summary>Corrupts one file of each of up to two kinds. Returns whether any file changed.</summary>
     private bool Spoil()
     {
         DamageWhat[] sorts = Enum.GetValues<DamageWhat>();

@@ -2,7 +2,7 @@ using GoQueue.Harness;
 
 namespace GoQueue.Chaos.Nemesis;
 
-/// <summary>The files of a data directory by sort (docs/internals/data-directory.md, segment.md, raft-log.md).</summary>
+/// <summary>Finds the files of a data directory by kind (docs/internals/data-directory.md, segment.md, raft-log.md).</summary>
 internal static class DataFiles
 {
     private const int HeaderBytes = 61;
@@ -24,8 +24,8 @@ internal static class DataFiles
         };
     }
 
-    /// <summary>Waits until a data directory has files of a sort with something in them.</summary>
-    /// <exception cref="NothingLeftException">It has none in time.</exception>
+    /// <summary>Waits until a data directory has a non-empty file of the given kind.</summary>
+    /// <exception cref="NothingLeftException">No such file appeared in time.</exception>
     public static async Task AreThereAsync(string data, DamageWhat sort, CancellationToken cancellationToken)
     {
         try
@@ -38,7 +38,7 @@ internal static class DataFiles
         }
     }
 
-    /// <summary>Whether it is there and anything in it counts; a segment without a batch has nothing that could be lost.</summary>
+    /// <summary>Returns whether the file exists and holds data. A segment without a batch counts as empty.</summary>
     public static bool IsUsed(string file)
     {
         try
@@ -47,11 +47,13 @@ internal static class DataFiles
         }
         catch (IOException)
         {
-            return false; // it went a moment ago
+            return false; // the file was just deleted
         }
     }
 
-    /// <summary>How much of a file is in use: a segment that grows is longer than what was written, and damage behind its end would be none.</summary>
+    /// <summary>
+    /// Returns the used length of a file. An active segment is longer than its data, and corrupting the unused tail would have no effect.
+    /// </summary>
     public static long UsedBytes(string file)
     {
         if (Path.GetExtension(file) != ".log")
@@ -78,7 +80,7 @@ internal static class DataFiles
         return Math.Min(at, stream.Length);
     }
 
-    /// <summary>Not those of replicas that were set aside as damaged: nobody reads them any more.</summary>
+    /// <summary>Lists matching files, excluding quarantined replicas, which the broker no longer reads.</summary>
     private static string[] Files(string folder, string pattern) => Directory.Exists(folder)
         ? [.. Directory.GetFiles(folder, pattern, SearchOption.AllDirectories).Where(static file => !file.Contains(".damaged/", StringComparison.Ordinal)).Order(StringComparer.Ordinal)]
         : [];

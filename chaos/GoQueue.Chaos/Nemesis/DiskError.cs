@@ -1,8 +1,8 @@
 namespace GoQueue.Chaos.Nemesis;
 
 /// <summary>
-/// Every write, flush and read of a node's disk fails with EIO from one moment on, while the node runs. What was not flushed is lost with it. At the end the node is killed if
-/// it has not ended by itself, the disk comes back as the platter has it, and the node starts on it.
+/// Makes all I/O on a running node's disk fail with EIO, which also loses unsynced data. Healing kills the node if it is still running,
+/// remounts the disk and restarts the node.
 /// </summary>
 internal sealed class DiskError(TestBed bed, Random random) : NodeFault(bed, random, 1)
 {

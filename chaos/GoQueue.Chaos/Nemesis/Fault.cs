@@ -1,27 +1,37 @@
 namespace GoQueue.Chaos.Nemesis;
 
-/// <summary>One thing that goes wrong, once. A new one is made for each time; its methods are called in this order, one at a time.</summary>
+/// <summary>
+/// One occurrence of a fault. Each occurrence uses a new instance, whose methods are called sequentially in declaration order.
+/// </summary>
 internal abstract class Fault
 {
-    /// <summary>What it happened to, in words; known after <see cref="BeginAsync"/>.</summary>
+    /// <summary>A description of the target, available after <see cref="BeginAsync"/>.</summary>
     public string Target { get; protected set; } = string.Empty;
 
-    /// <summary>How long it may take until its effect is there, where that can be longer than the fault was planned to last.</summary>
+    /// <summary>How long to wait for the effect, if that can exceed the fault's planned duration.</summary>
     public virtual TimeSpan EffectPatience => TimeSpan.Zero;
 
-    /// <summary>Another fault has the node now on which the effect would be seen. When it was never seen and another fault stood before it, that is nobody's mistake.</summary>
+    /// <summary>
+    /// Whether another fault has reserved the node on which the effect would show. An effect that is masked in this way is not an error.
+    /// </summary>
     public virtual bool IsHidden => false;
 
-    /// <summary>Makes it happen. When it throws, <see cref="EndAsync"/> is called all the same.</summary>
+    /// <summary>Injects the fault. <see cref="EndAsync"/> is called even if this throws.</summary>
     public abstract Task BeginAsync(CancellationToken cancellationToken);
 
-    /// <summary>Looks whether it really happened, by other means than those that made it; called after <see cref="BeginAsync"/> and again before <see cref="EndAsync"/> until it says so once.</summary>
-    /// <returns>Null when it took effect; else what was seen instead. A fault without effect makes a run unknown.</returns>
+    /// <summary>
+    /// Independently verifies that the fault took effect. Called between <see cref="BeginAsync"/> and <see cref="EndAsync"/> until it
+    /// succeeds.
+    /// </summary>
+    /// <returns>Null if the fault took effect; otherwise what was observed. An ineffective fault makes the verdict unknown.</returns>
     public abstract Task<string?> VerifyEffectAsync(CancellationToken cancellationToken);
 
-    /// <summary>Takes it back, as far as one can. Also called when it did not begin as a whole.</summary>
+    /// <summary>Reverts the fault as far as possible. Also called after a partial injection.</summary>
     public abstract Task EndAsync(CancellationToken cancellationToken);
 }
 
-/// <summary>There is nothing that this fault could happen to now: others have it already, or it is not there. No mistake, and no fault either; a fault to which this always happens makes a run unknown.</summary>
+/// <summary>
+/// The fault has no target: other faults have reserved it, or it does not exist. The fault is skipped. If it is always skipped, the verdict
+/// is unknown.
+/// </summary>
 internal sealed class NothingLeftException(string what) : Exception(what);

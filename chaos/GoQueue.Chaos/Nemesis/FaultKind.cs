@@ -2,25 +2,25 @@ using GoQueue.Chaos.Machine;
 
 namespace GoQueue.Chaos.Nemesis;
 
-/// <summary>What a fault takes for itself; decides which two can happen at once.</summary>
+/// <summary>The resources that a fault reserves, which determine whether two faults can overlap.</summary>
 internal enum Grip
 {
-    /// <summary>Nothing: it goes with everything.</summary>
+    /// <summary>Nothing; compatible with every fault.</summary>
     Loose,
 
-    /// <summary>Some nodes, which no other fault has then.</summary>
+    /// <summary>Some nodes, exclusively.</summary>
     SomeNodes,
 
     /// <summary>All nodes.</summary>
     AllNodes,
 
-    /// <summary>The one node whose files may be damaged.</summary>
+    /// <summary>The one node whose files may be corrupted.</summary>
     DamagedNode,
 
-    /// <summary>Packets between nodes: it goes with everything but other roads, which lead round its rules.</summary>
+    /// <summary>Packet filters between nodes. Compatible with everything except proxy routes, which bypass the filters.</summary>
     Cuts,
 
-    /// <summary>The roads between nodes.</summary>
+    /// <summary>The routes between nodes, which are redirected through a proxy.</summary>
     Roads,
 
     /// <summary>The bandwidth of links.</summary>
@@ -35,22 +35,24 @@ internal enum Grip
 
 /// <summary>One row of the table of faults.</summary>
 /// <param name="Name">As on the command line.</param>
-/// <param name="Title">What happens, in words.</param>
-/// <param name="Seconds">How long it lasts, at least and at most.</param>
+/// <param name="Title">A human-readable description.</param>
+/// <param name="Seconds">The minimum and maximum duration.</param>
 internal sealed record FaultKind(string Name, string Title, Grip Grip, (double Least, double Most) Seconds, Func<TestBed, Random, Fault> Make)
 {
     public Needs Needs { get; init; }
 
-    /// <summary>Nodes that the cluster must have for it to make sense.</summary>
+    /// <summary>The minimum cluster size.</summary>
     public int Nodes { get; init; } = 3;
 
-    /// <summary>How many nodes of a cluster it takes for itself.</summary>
+    /// <summary>The number of nodes that the fault reserves, given the cluster size.</summary>
     public Func<int, int> Takes { get; init; } = static _ => 1;
 
-    /// <summary>The hooks of an attached cluster that it can be made of; null: none.</summary>
+    /// <summary>The hooks that implement the fault on an attached cluster, or null.</summary>
     public (string Begin, string End)? Hooks { get; init; }
 
-    /// <summary>It only asks the cluster to do something, or happens to our own clients, so that it works on an attached one as it is.</summary>
+    /// <summary>
+    /// Whether the fault works on an attached cluster without hooks, because it uses only admin requests or the harness's clients.
+    /// </summary>
     public bool WorksAttached { get; init; }
 
     /// <summary>The same fault for an attached cluster; null when it is not possible there.</summary>
@@ -66,7 +68,7 @@ internal sealed record FaultKind(string Name, string Title, Grip Grip, (double L
             : null;
     }
 
-    /// <summary>Whether both can happen at once.</summary>
+    /// <summary>Returns whether the two faults can run concurrently.</summary>
     public bool GoesWith(FaultKind other) => (Grip, other.Grip) switch
     {
         (Grip.Cuts, Grip.Roads) or (Grip.Roads, Grip.Cuts) => false,

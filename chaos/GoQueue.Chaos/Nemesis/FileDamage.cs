@@ -1,6 +1,6 @@
 namespace GoQueue.Chaos.Nemesis;
 
-/// <summary>How a file is damaged.</summary>
+/// <summary>The ways to corrupt a file.</summary>
 internal enum DamageHow
 {
     FlipBits,
@@ -9,7 +9,7 @@ internal enum DamageHow
     Swap,
 }
 
-/// <summary>Which files.</summary>
+/// <summary>The kinds of file to corrupt.</summary>
 internal enum DamageWhat
 {
     Segments,
@@ -20,10 +20,12 @@ internal enum DamageWhat
     Snapshots,
 }
 
-/// <summary>What was done to a file, and whether it was another one afterwards: a process may write on meanwhile, so only the bytes in question are looked at.</summary>
+/// <summary>
+/// Describes a corruption and whether it changed the file. Only the affected bytes are compared, because the node may still be writing.
+/// </summary>
 internal readonly record struct FileChange(bool IsChanged, string Words);
 
-/// <summary>Damages a file, in the part of it that is in use.</summary>
+/// <summary>Corrupts the used part of a file.</summary>
 internal static class FileDamage
 {
     private const int MostFlips = 8;
@@ -64,7 +66,7 @@ internal static class FileDamage
             int at = random.Next(length);
             if (flipped.ContainsKey(at) || Read(stream, at, 1) is not [byte was])
             {
-                continue; // two flips of one bit are none
+                continue; // flipping a bit twice would undo the change
             }
 
             flipped[at] = (byte)(was ^ (1 << random.Next(8)));
@@ -83,7 +85,7 @@ internal static class FileDamage
 
     private static FileChange Zero(FileStream stream, int length, Random random)
     {
-        // From a byte that is not zero: much of these files is.
+        // Start at a nonzero byte, because much of these files is already zero.
         byte[] content = Read(stream, 0, length);
         int[] used = [.. Enumerable.Range(0, content.Length).Where(at => content[at] != 0)];
         if (used.Length == 0)
@@ -97,7 +99,7 @@ internal static class FileDamage
         return new FileChange(Read(stream, from, 1) is [0], $"{count} zeros at {from}");
     }
 
-    /// <summary>The content of another file of the same sort stands in its place: a stale or misdirected write.</summary>
+    /// <summary>Replaces the content with that of another file of the same kind, simulating a stale or misdirected write.</summary>
     private static FileChange Swap(FileStream stream, string file, string data, Random random)
     {
         byte[] own = Read(stream, 0, (int)stream.Length);

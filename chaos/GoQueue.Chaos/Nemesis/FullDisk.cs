@@ -1,6 +1,6 @@
 namespace GoQueue.Chaos.Nemesis;
 
-/// <summary>The disk of a node has no room left; at the end there is room again.</summary>
+/// <summary>Fills a node's disk, and frees the space when the fault ends.</summary>
 internal sealed class FullDisk(TestBed bed, Random random) : NodeFault(bed, random, 1)
 {
     protected override Task HappenAsync(CancellationToken cancellationToken)

@@ -4,14 +4,14 @@ using GoQueue.Harness.Clusters;
 
 namespace GoQueue.Chaos.Nemesis;
 
-/// <summary>A fault of a node of an attached cluster, by the commands its operator gave: one makes it happen, another takes it back.</summary>
+/// <summary>Injects and reverts a fault on a node of an attached cluster through operator-supplied commands.</summary>
 internal sealed class HookFault(TestBed bed, Random random, string begin, string end) : NodeFault(bed, random, 1)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
     protected override Task HappenAsync(CancellationToken cancellationToken) => RunAsync(begin);
 
-    /// <summary>The node answers nobody, or (when it is only cut off from the others) one of the others holds it for gone.</summary>
+    /// <summary>Verifies that the node is unresponsive or, if it is only partitioned, that another node considers it offline.</summary>
     public override async Task<string?> VerifyEffectAsync(CancellationToken cancellationToken)
     {
         Node victim = Victims[0].Node;

@@ -1,11 +1,11 @@
 namespace GoQueue.Chaos.Nemesis;
 
-/// <summary>Makes the cluster of a trial; disposing takes away what it made.</summary>
+/// <summary>Creates a trial's cluster and removes it on disposal.</summary>
 internal interface ITestBedMaker : IAsyncDisposable
 {
-    /// <param name="count">Nodes, n1 to n{count}; of an attached cluster there are as many as there are.</param>
-    /// <param name="damagedNode">The only one whose files may be damaged.</param>
+    /// <param name="count">The number of nodes, named n1 to n{count}. Ignored for an attached cluster.</param>
+    /// <param name="damagedNode">The only node whose files may be corrupted.</param>
     /// <param name="topic">The topic under load.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="cancellationToken">Cancels the setup.</param>
     Task<TestBed> MakeAsync(int count, string damagedNode, string topic, CancellationToken cancellationToken);
 }

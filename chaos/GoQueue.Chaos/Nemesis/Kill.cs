@@ -1,6 +1,8 @@
 namespace GoQueue.Chaos.Nemesis;
 
-/// <summary>SIGKILL of some nodes at the same moment; started again at the end. The page cache survives, so this does not test flushing.</summary>
+/// <summary>
+/// Kills several nodes simultaneously with SIGKILL and restarts them later. The page cache survives, so this does not test fsync.
+/// </summary>
 internal sealed class Kill(TestBed bed, Random random, int count) : NodeFault(bed, random, count)
 {
     protected override async Task HappenAsync(CancellationToken cancellationToken)

@@ -2,7 +2,7 @@ using GoQueue.Chaos.Networks;
 
 namespace GoQueue.Chaos.Nemesis;
 
-/// <summary>A fault of some ways between places. Nodes in it are not taken: other faults may hit them as well.</summary>
+/// <summary>A fault on directed network links. Its nodes are not reserved, so other faults may hit them too.</summary>
 internal abstract class LinkFault(TestBed bed, Random random, Func<IReadOnlyList<string>, IEnumerable<Way>> pattern) : Fault
 {
     protected TestBed Bed => bed;
@@ -25,17 +25,17 @@ internal abstract class LinkFault(TestBed bed, Random random, Func<IReadOnlyList
         await HappenAsync(cancellationToken);
     }
 
-    /// <summary>The node that the pattern is to begin with; null: as drawn.</summary>
+    /// <summary>Chooses the first node of the pattern; null keeps the random order.</summary>
     protected virtual Task<string?> FirstAsync(IReadOnlyList<string> drawn, CancellationToken cancellationToken) => Task.FromResult<string?>(null);
 
     protected abstract Task HappenAsync(CancellationToken cancellationToken);
 
-    /// <summary>Whether somebody at the begin of the way reaches the peer port (clients: the HTTP port) at its end.</summary>
+    /// <summary>Tests whether the link's source can reach the destination's peer port or, from the clients, its HTTP port.</summary>
     protected async Task<Reached> TryAsync(Way way)
     {
         if (way.To == Way.Clients)
         {
-            return await TryAsync(way.Back); // nobody listens at the clients
+            return await TryAsync(way.Back); // clients have no listener
         }
 
         string host = bed.Network.AddressOf(way.To);

@@ -4,8 +4,8 @@ using GoQueue.Harness.Clusters;
 namespace GoQueue.Chaos.Nemesis;
 
 /// <summary>
-/// A further node joins, one of the first is drained onto it, stopped and removed for good; at the end it comes back with an empty disk, and the further
-/// node is drained and removed. Also the way a dead machine is replaced.
+/// Adds a node, then drains, stops and removes an original node, as when replacing a dead machine. Healing brings the original back with an
+/// empty disk, and drains and removes the added node.
 /// </summary>
 internal sealed class Membership(TestBed bed, Random random) : NodeFault(bed, random, 1)
 {
@@ -24,7 +24,7 @@ internal sealed class Membership(TestBed bed, Random random) : NodeFault(bed, ra
         return Task.CompletedTask;
     }
 
-    /// <summary>A node joins, another is drained, stopped and removed: how long that takes is what the cluster needs for it.</summary>
+    /// <summary>Allows time for a node to join and for another to be drained, stopped and removed.</summary>
     public override TimeSpan EffectPatience => 3 * StepPatience;
 
     public override Task<string?> VerifyEffectAsync(CancellationToken cancellationToken) =>
@@ -64,7 +64,7 @@ internal sealed class Membership(TestBed bed, Random random) : NodeFault(bed, ra
         }
     }
 
-    /// <summary>Drains, stops and removes a node; answers what did not work.</summary>
+    /// <summary>Drains, stops and removes a node. Returns the error, if any.</summary>
     private async Task<string?> RetireAsync(Node leaving, Node other, CancellationToken cancellationToken)
     {
         try

@@ -9,8 +9,8 @@ using GoQueue.History.Format;
 namespace GoQueue.Chaos.Nemesis;
 
 /// <summary>
-/// Makes the faults of a schedule happen, looks whether they do, takes them back, and writes all of it into the history. A node that ends without a fault having
-/// it is noted, and started again.
+/// Injects, verifies and reverts the faults of a schedule, and records them in the history. Reports and restarts any node that exits while
+/// no fault has reserved it.
 /// </summary>
 internal sealed class NemesisRunner(TestBed bed, IHistoryRecorder recorder, Action<string> say)
 {
@@ -21,13 +21,13 @@ internal sealed class NemesisRunner(TestBed bed, IHistoryRecorder recorder, Acti
 
     private readonly Stopwatch clock = Stopwatch.StartNew();
     private readonly List<string> crashes = [];
-    private readonly Dictionary<string, int> told = []; // nodes, and the process of each that was told of last
+    private readonly Dictionary<string, int> told = []; // last reported crashed process ID per node
     private int faults;
 
     /// <summary>Faults that took effect.</summary>
     public int TookEffect { get; private set; }
 
-    /// <summary>Nodes that ended by themselves.</summary>
+    /// <summary>Descriptions of unexpected node exits.</summary>
     public IReadOnlyList<string> Crashes
     {
         get
@@ -40,8 +40,8 @@ internal sealed class NemesisRunner(TestBed bed, IHistoryRecorder recorder, Acti
     }
 
     /// <summary>
-    /// Returns when the last fault was taken back (without any: after <paramref name="length"/>); also when cancelled. Where waiting for the cluster took the time of
-    /// the rest, no window begins after <paramref name="length"/>.
+    /// Runs the schedule and returns once the last fault is reverted, even on cancellation. Without faults, it waits for
+    /// <paramref name="length"/>. If recovery delays the schedule, no further window starts after <paramref name="length"/>.
     /// </summary>
     public async Task RunAsync(IReadOnlyList<Window> windows, TimeSpan length, CancellationToken cancellationToken)
     {
@@ -78,7 +78,10 @@ internal sealed class NemesisRunner(TestBed bed, IHistoryRecorder recorder, Acti
         }
     }
 
-    /// <summary>Until every partition of the topic takes messages, and then for a while in which it gets some; bounded, because a cluster that stays down is for the checker to judge.</summary>
+    /// <summary>
+    /// Waits until every partition accepts writes, then lets the workload run briefly. The wait is bounded, because the checker reports a
+    /// cluster that stays down.
+    /// </summary>
     private async Task WaitForWorkAsync(CancellationToken cancellationToken)
     {
         TimeSpan until = clock.Elapsed + WorkPatience;
@@ -105,7 +108,7 @@ internal sealed class NemesisRunner(TestBed bed, IHistoryRecorder recorder, Acti
         await UntilAsync(planned.From, cancellationToken);
         Fault fault = planned.Kind.Make(bed, new Random(planned.Seed));
         int number = Interlocked.Increment(ref faults);
-        TimeSpan until = clock.Elapsed + planned.Length; // what came before may have taken longer than planned
+        TimeSpan until = clock.Elapsed + planned.Length; // earlier windows may have overrun
         string? seenInstead = "the fault did not start";
         bool hasBegun = false;
         bool isSkipped = false;
@@ -156,7 +159,7 @@ internal sealed class NemesisRunner(TestBed bed, IHistoryRecorder recorder, Acti
         }
     }
 
-    /// <summary>A fault must go even when the run is being interrupted.</summary>
+    /// <summary>Reverts a fault, even if the run is being interrupted.</summary>
     private async Task EndAsync(PlannedFault planned, Fault fault, int number, bool hasBegun)
     {
         string? problem = null;
@@ -201,7 +204,7 @@ internal sealed class NemesisRunner(TestBed bed, IHistoryRecorder recorder, Acti
         }
     }
 
-    /// <summary>What faults may meet when they work on processes and files that others bring down.</summary>
+    /// <summary>Returns whether an exception is expected when concurrent faults remove processes and files.</summary>
     private static bool IsOfHarness(Exception failure) => failure is HarnessException or IOException or UnauthorizedAccessException or InvalidOperationException;
 
     private async Task UntilAsync(TimeSpan at, CancellationToken cancellationToken)
@@ -213,7 +216,7 @@ internal sealed class NemesisRunner(TestBed bed, IHistoryRecorder recorder, Acti
         }
     }
 
-    /// <summary>Tells of it once for each process, and starts the node again.</summary>
+    /// <summary>Reports a crash once per process and restarts the node.</summary>
     private void EndedByItself(Node node)
     {
         string what = $"{node.Id} (process {node.ProcessId}) exited unexpectedly {clock.Elapsed.TotalSeconds:0.0} s after the start";
@@ -239,7 +242,7 @@ internal sealed class NemesisRunner(TestBed bed, IHistoryRecorder recorder, Acti
             foreach (Ground ground in bed.Grounds.Where(ground => !ground.Node.IsRunning && !bed.IsTaken(ground.Node.Id)))
             {
                 int process = ground.Node.ProcessId;
-                // Released by its fault a moment ago and started right then: look twice.
+                // Check again: a fault may have just released and restarted the node.
                 await Task.Delay(Watch, CancellationToken.None);
                 if (ground.Node.IsRunning || bed.IsTaken(ground.Node.Id) || ground.Node.ProcessId != process)
                 {

@@ -2,7 +2,7 @@ using GoQueue.Harness.Clusters;
 
 namespace GoQueue.Chaos.Nemesis;
 
-/// <summary>A fault of some nodes, which nobody else touches meanwhile.</summary>
+/// <summary>A fault that reserves its target nodes exclusively.</summary>
 internal abstract class NodeFault(TestBed bed, Random random, int count) : Fault
 {
     private IReadOnlyList<Ground> victims = [];
@@ -46,7 +46,9 @@ internal abstract class NodeFault(TestBed bed, Random random, int count) : Fault
 
     protected abstract Task HealAsync(CancellationToken cancellationToken);
 
-    /// <summary>Starts what does not run; whether it becomes ready is seen at the end of the run, as another fault may stand in its way now.</summary>
+    /// <summary>
+    /// Starts the node if it is down. Readiness is checked at the end of the run, because another fault may prevent it now.
+    /// </summary>
     protected static void Launch(Node node)
     {
         if (!node.IsRunning)

@@ -3,8 +3,8 @@ using GoQueue.Harness.Clusters;
 namespace GoQueue.Chaos.Nemesis;
 
 /// <summary>
-/// A node is replaced by one of the same name with an empty disk, which joins; then the old disk comes back in its place. It holds an old life of the node: it may neither
-/// vote nor count as in sync, whatever it holds. At the end the node gets an empty disk again.
+/// Replaces a node's disk with an empty one, lets it rejoin, and then restores the old disk. That stale incarnation must neither vote nor
+/// count as in sync. Healing wipes the disk again.
 /// </summary>
 internal sealed class OldDisk(TestBed bed, Random random) : NodeFault(bed, random, 1)
 {

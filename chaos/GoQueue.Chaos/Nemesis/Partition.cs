@@ -2,7 +2,10 @@ using GoQueue.Chaos.Networks;
 
 namespace GoQueue.Chaos.Nemesis;
 
-/// <summary>Packets on some ways vanish (or are answered with a reset). A way to the clients is cut at its other end: what the node sends is lost because the client's side never answers.</summary>
+/// <summary>
+/// A network partition: drops or resets packets on some links. Links to the clients are cut only in the client-to-node direction, which
+/// also stalls the node's traffic.
+/// </summary>
 internal sealed class Partition(TestBed bed, Random random, Cut cut, Func<IReadOnlyList<string>, IEnumerable<Way>> pattern) : LinkFault(bed, random, pattern)
 {
     private readonly List<Way> made = [];

@@ -1,8 +1,8 @@
 namespace GoQueue.Chaos.Nemesis;
 
 /// <summary>
-/// The power of some nodes goes at the same moment: the process ends, and of its disk only what was flushed stays. Seen by two files of ours: one that was flushed and must
-/// still be there, and one that was not and must be gone.
+/// Simulates a simultaneous power loss on some nodes: the processes die and only fsynced data survives. Verified with two marker files: the
+/// fsynced one must survive and the other must not.
 /// </summary>
 internal sealed class PowerLoss(TestBed bed, Random random, int count) : NodeFault(bed, random, count)
 {
@@ -23,7 +23,7 @@ internal sealed class PowerLoss(TestBed bed, Random random, int count) : NodeFau
 
         foreach (Ground victim in Victims)
         {
-            // First stopped, so that nothing it sees of the dying disk gets out, then the disk, then the end.
+            // Pause the node first, so that it cannot react to the failing disk. Then shut down the disk and kill the node.
             if (victim.Node.IsRunning)
             {
                 victim.Node.Pause();

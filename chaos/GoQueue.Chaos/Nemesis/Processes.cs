@@ -2,15 +2,15 @@ using System.Diagnostics;
 
 namespace GoQueue.Chaos.Nemesis;
 
-/// <summary>What /proc says of a process.</summary>
+/// <summary>Reads process state from /proc.</summary>
 internal static class Processes
 {
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(2);
 
-    /// <summary>Whether it runs; one that has ended and was not waited for does not.</summary>
+    /// <summary>Returns whether the process exists and is not a zombie.</summary>
     public static bool IsThere(int process) => State(process) is not (null or 'Z' or 'X');
 
-    /// <summary>T when it is stopped by a signal; null when there is none.</summary>
+    /// <summary>Returns the state code (T if stopped by a signal), or null if the process does not exist.</summary>
     public static char? State(int process)
     {
         try
@@ -24,7 +24,9 @@ internal static class Processes
             return null;
         }
     }
-    /// <summary>Null once a signal has stopped it, which a process without a processor notices late; else its state.</summary>
+    /// <summary>
+    /// Waits for a process to stop, which takes a while if it is starved of CPU. Returns null on success, otherwise its state.
+    /// </summary>
     public static async Task<string?> WhyNotStoppedAsync(int process, CancellationToken cancellationToken)
     {
         for (long told = Stopwatch.GetTimestamp(); State(process) != 'T'; await Task.Delay(10, cancellationToken))

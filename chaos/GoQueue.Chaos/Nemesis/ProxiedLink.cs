@@ -4,8 +4,8 @@ using GoQueue.Chaos.Networks;
 namespace GoQueue.Chaos.Nemesis;
 
 /// <summary>
-/// The peer connections of one node, both ways, go through a proxy of ours with bad manners: the kernel leads new connections there, and those that are there
-/// are broken, so that the nodes make new ones.
+/// Routes a node's peer connections, in both directions, through a fault-injecting proxy. The kernel redirects new connections, and
+/// existing ones are reset to force a reconnect.
 /// </summary>
 internal sealed class ProxiedLink(TestBed bed, Random random, Func<Random, LinkManners> manners, TimeSpan repeatAfter = default)
     : LinkFault(bed, random, Patterns.Single)
@@ -56,7 +56,7 @@ internal sealed class ProxiedLink(TestBed bed, Random random, Func<Random, LinkM
 
         foreach (LinkProxy proxy in proxies.Values)
         {
-            await proxy.DisposeAsync(); // resets its connections; the nodes make new ones, straight
+            await proxy.DisposeAsync(); // resets its connections; the nodes reconnect directly
         }
     }
 
@@ -68,7 +68,10 @@ internal sealed class ProxiedLink(TestBed bed, Random random, Func<Random, LinkM
         }
     }
 
-    /// <summary>Good and bad manners in turn: a stall that never ends is a cut, and a link without replies never comes up.</summary>
+    /// <summary>
+    /// Alternates between normal and faulty behavior. A permanent stall would be a plain partition, and a link without replies would never
+    /// come up.
+    /// </summary>
     private async Task RepeatAsync(LinkManners bad)
     {
         while (!stop.IsCancellationRequested)

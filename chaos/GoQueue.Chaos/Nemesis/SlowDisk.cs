@@ -2,7 +2,9 @@ using System.Diagnostics;
 
 namespace GoQueue.Chaos.Nemesis;
 
-/// <summary>The disk of a node writes and reads a few kilobytes a second only, by a bound of the block layer. Seen by a flushed write of ours in the same control group.</summary>
+/// <summary>
+/// Throttles a node's disk to kilobytes per second in the block layer. Verified by timing an fsynced write in the same cgroup.
+/// </summary>
 internal sealed class SlowDisk(TestBed bed, Random random) : NodeFault(bed, random, 1)
 {
     private const long BytesPerSecond = 64 << 10;
@@ -17,7 +19,7 @@ internal sealed class SlowDisk(TestBed bed, Random random) : NodeFault(bed, rand
 
     public override async Task<string?> VerifyEffectAsync(CancellationToken cancellationToken)
     {
-        // The bound is on the group, so the probe must be in it; the node's own writes stand in the same line.
+        // The limit applies to the cgroup, so the probe must run in it. It queues together with the node's writes.
         string[] into = [.. Victims[0].Group!.Into()];
         string probe = Path.Combine(Victims[0].Disk!.Folder, "slow-probe");
         long began = Stopwatch.GetTimestamp();

@@ -7,8 +7,8 @@ using GoQueue.Harness.Clusters;
 namespace GoQueue.Chaos.Nemesis;
 
 /// <summary>
-/// What a node sends, to anybody, goes through a narrow pipe: a token bucket of the kernel. A node that leads a partition, if there is one, and narrower by and by until
-/// something has to wait: what a node sends depends on what it leads.
+/// Limits a node's outbound bandwidth with a kernel token bucket, preferring a partition leader. Traffic depends on what the node leads, so
+/// the limit is lowered until packets are delayed.
 /// </summary>
 internal sealed class SlowLink(TestBed bed, Random random) : LinkFault(bed, random, static nodes => [new Way(nodes[0], nodes[1])])
 {
@@ -31,7 +31,7 @@ internal sealed class SlowLink(TestBed bed, Random random) : LinkFault(bed, rand
 
     protected override Task HappenAsync(CancellationToken cancellationToken) => NarrowAsync();
 
-    /// <summary>The bucket counts packets that came too fast.</summary>
+    /// <summary>Checks the token bucket's count of over-limit packets.</summary>
     public override async Task<string?> VerifyEffectAsync(CancellationToken cancellationToken)
     {
         if (await HeldBackAsync() > 0)
@@ -56,7 +56,7 @@ internal sealed class SlowLink(TestBed bed, Random random) : LinkFault(bed, rand
         }
     }
 
-    /// <summary>A new bucket, which counts from 0.</summary>
+    /// <summary>Installs a new token bucket, which resets its counters.</summary>
     private async Task NarrowAsync()
     {
         Target = $"outbound traffic of {Victim}, {kilobits} kbit/s";

@@ -3,7 +3,7 @@ using GoQueue.Harness;
 
 namespace GoQueue.Chaos.Nemesis;
 
-/// <summary>A node gets a few percent of one processor.</summary>
+/// <summary>Limits a node to a few percent of one CPU.</summary>
 internal sealed class StarveProcessor(TestBed bed, Random random) : NodeFault(bed, random, 1)
 {
     private const double Share = 0.05;
@@ -27,8 +27,8 @@ internal sealed class StarveProcessor(TestBed bed, Random random) : NodeFault(be
 }
 
 /// <summary>
-/// A node has hardly more memory than it holds now: its page cache is taken away, and the system may end it. How much it holds is looked at each time, and what it may have
-/// more becomes less and less until it runs short.
+/// Limits a node's memory to just above its current usage, which evicts its page cache and may trigger an OOM kill. Each check remeasures
+/// the usage and shrinks the headroom until the node hits the limit.
 /// </summary>
 internal sealed class StarveMemory(TestBed bed, Random random) : NodeFault(bed, random, 1)
 {
@@ -39,7 +39,7 @@ internal sealed class StarveMemory(TestBed bed, Random random) : NodeFault(bed, 
     private long endedBefore;
     private long spare = FirstSpareBytes;
 
-    /// <summary>A node that has little to do asks for no page for a while, however little it may have.</summary>
+    /// <summary>An idle node may not allocate for a while, however low its limit is.</summary>
     public override TimeSpan EffectPatience => TimeSpan.FromSeconds(20);
 
     protected override Task HappenAsync(CancellationToken cancellationToken)
@@ -58,7 +58,7 @@ internal sealed class StarveMemory(TestBed bed, Random random) : NodeFault(bed, 
         }
 
         string seen = $"{Target} never ran short of memory with a limit {spare >> 10} KiB above its usage";
-        spare /= 2; // down to nothing: the next page it asks for is refused
+        spare /= 2; // eventually zero, so the next allocation hits the limit
         Bound();
         return Task.FromResult<string?>(seen);
     }
@@ -68,7 +68,7 @@ internal sealed class StarveMemory(TestBed bed, Random random) : NodeFault(bed, 
         Victims[0].Group!.TryBoundMemory(null);
         if (Victims[0].Group!.TimesEnded() > endedBefore)
         {
-            // It may be dying still.
+            // The process may still be exiting.
             await Wait.UntilAsync($"{Target} is gone", EndPatience, () => Task.FromResult(!Victims[0].Node.IsRunning), cancellationToken);
             Bed.Note($"{Target} was terminated by the OOM killer");
         }
@@ -76,7 +76,9 @@ internal sealed class StarveMemory(TestBed bed, Random random) : NodeFault(bed, 
         Launch(Victims[0].Node);
     }
 
-    /// <summary>The lowest bound that the system accepts, found by halving, and the spare above it. A bound that it cannot reach at once is refused in version 1.</summary>
+    /// <summary>
+    /// Finds the lowest accepted limit by binary search and adds the headroom. Cgroup v1 rejects a limit that it cannot reach immediately.
+    /// </summary>
     private void Bound()
     {
         ControlGroup group = Victims[0].Group!;

@@ -8,10 +8,10 @@ using GoQueue.Harness.Clusters;
 
 namespace GoQueue.Chaos.Nemesis;
 
-/// <summary>What one node stands on, as far as this machine and the run have it.</summary>
+/// <summary>A node and its optional disk, cgroup and clock file.</summary>
 internal sealed record Ground(Node Node, LoopDisk? Disk, ControlGroup? Group, string? ClockFile);
 
-/// <summary>The cluster that faults happen to, with everything it stands on.</summary>
+/// <summary>The cluster under test and its system resources.</summary>
 internal sealed class TestBed(Cluster cluster, PrivateNetwork? network, Cuts? cuts, IReadOnlyList<Ground> grounds, string damagedNode, string topic)
 {
     private readonly ConcurrentQueue<string> notes = new();
@@ -31,46 +31,46 @@ internal sealed class TestBed(Cluster cluster, PrivateNetwork? network, Cuts? cu
     /// <summary>The topic under load.</summary>
     public string Topic => topic;
 
-    /// <summary>The only node whose files are ever damaged in this run: never the same partition on a majority.</summary>
+    /// <summary>The only node whose files this run may corrupt, so that no partition is corrupted on a majority.</summary>
     public string DamagedNode => damagedNode;
 
-    /// <summary>Starts a further node; set by whoever made the bed.</summary>
+    /// <summary>Starts an additional node.</summary>
     public required Func<CancellationToken, Task<Node>> AddNodeAsync { get; init; }
 
     /// <summary>The clients that have a process of their own.</summary>
     public IReadOnlyList<ClientHost> Clients { get; set; } = [];
 
-    /// <summary>A fault took a node that did not run any more: it ended by itself a moment ago. Set by whoever makes the faults; starts it again.</summary>
+    /// <summary>Restarts a node that a fault found already crashed. Set by the nemesis runner.</summary>
     public Action<Node> FoundDown { get; set; } = static node => node.Launch();
 
-    /// <summary>A fault of the damaged node happens beside others: those that take several nodes leave it that one, if they can.</summary>
+    /// <summary>Whether multi-node faults avoid the corruptible node if possible, leaving it for a concurrent corruption fault.</summary>
     public bool SparesDamagedNode { get; set; }
 
-    /// <summary>It is among the faults that happen now: then those that take one node leave it that one, too.</summary>
+    /// <summary>Whether the current window targets the corruptible node, so that single-node faults avoid it too.</summary>
     public bool IsDamageDue { get; set; }
 
-    /// <summary>What was noted so far.</summary>
+    /// <summary>The notes for the run's report.</summary>
     public IReadOnlyList<string> Notes => [.. notes];
 
     public Ground this[string node] => grounds.First(ground => ground.Node.Id == node);
 
-    /// <summary>Files of this node were damaged on purpose.</summary>
+    /// <summary>Records that a node's files were deliberately corrupted.</summary>
     public void Damaged(string node) => damagedFiles.TryAdd(node, 0);
 
-    /// <summary>Whether they were: what its files lack later is then no wonder.</summary>
+    /// <summary>Returns whether a node's files were deliberately corrupted.</summary>
     public bool WasDamaged(string node) => damagedFiles.ContainsKey(node);
 
-    /// <summary>Something that belongs into the record of the run.</summary>
+    /// <summary>Adds a note to the run's report.</summary>
     public void Note(string what) => notes.Enqueue(what);
 
-    /// <summary>So many nodes that no other fault has, drawn by <paramref name="random"/>; they are this fault's until <see cref="Release"/>.</summary>
-    /// <exception cref="NothingLeftException">There are not so many.</exception>
+    /// <summary>Reserves free nodes, chosen by <paramref name="random"/>, until <see cref="Release"/>.</summary>
+    /// <exception cref="NothingLeftException">Too few nodes are free.</exception>
     public IReadOnlyList<Ground> Take(Random random, int count)
     {
         lock (gate)
         {
             Ground[] free = [.. grounds.Where(ground => !taken.Contains(ground.Node.Id))];
-            // Drawn before looking what is free, so that the same seed draws the same whatever else goes on.
+            // Shuffle all nodes, not only the free ones, so that a seed yields the same order regardless of other faults.
             string[] order = [.. grounds.Select(ground => ground.Node.Id)];
             random.Shuffle(order);
             if (free.Length < count)
@@ -87,8 +87,8 @@ internal sealed class TestBed(Cluster cluster, PrivateNetwork? network, Cuts? cu
         }
     }
 
-    /// <summary>This node.</summary>
-    /// <exception cref="NothingLeftException">Another fault has it.</exception>
+    /// <summary>Reserves a specific node.</summary>
+    /// <exception cref="NothingLeftException">Another fault has reserved the node.</exception>
     public Ground Take(string node)
     {
         lock (gate)
@@ -105,7 +105,7 @@ internal sealed class TestBed(Cluster cluster, PrivateNetwork? network, Cuts? cu
         }
     }
 
-    /// <summary>Whether a fault has this node now, so that it may be down.</summary>
+    /// <summary>Returns whether a fault has reserved the node, which may therefore be down.</summary>
     public bool IsTaken(string node)
     {
         lock (gate)

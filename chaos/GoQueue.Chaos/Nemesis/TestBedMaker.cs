@@ -9,18 +9,21 @@ using GoQueue.Harness.Clusters;
 namespace GoQueue.Chaos.Nemesis;
 
 /// <summary>
-/// Makes the ground that the faults of a trial need (networks, disks, control groups, clocks) and a cluster on it, and takes everything away again, in the reverse order,
-/// whatever happened in between.
+/// Creates a cluster and the resources that a trial's faults need (networks, disks, cgroups, clocks). Disposal always removes them, in
+/// reverse order.
 /// </summary>
 /// <param name="settings">For all nodes, KEY=VALUE each.</param>
-/// <param name="hasKafka">Nodes take Kafka clients.</param>
+/// <param name="hasKafka">Whether to enable the Kafka listeners.</param>
 internal sealed class TestBedMaker(string bin, string folder, RunName name, Needs needs, IReadOnlyList<string> settings, bool hasKafka) : ITestBedMaker
 {
     private const int DiskMebibytes = 384;
     private const int KafkaPort = 9092;
     private static readonly NodePorts InsidePorts = new(8080, 9000, 9090, 7000);
 
-    /// <summary>Compiling code again for speed took half of the processor time of nodes that live for seconds. The runtime reads the number of calls before that as hexadecimal.</summary>
+    /// <summary>
+    /// Reduces tiered JIT recompilation, which took half the CPU time of short-lived nodes. The runtime parses the call count as
+    /// hexadecimal.
+    /// </summary>
     private static readonly Dictionary<string, string> ShortLived = new() { ["DOTNET_TieredPGO"] = "0", ["DOTNET_TC_CallCountThreshold"] = "2000" };
 
     private readonly List<LoopDisk> disks = [];
@@ -30,7 +33,7 @@ internal sealed class TestBedMaker(string bin, string folder, RunName name, Need
     private Cluster? cluster;
     private string? clockLibrary;
 
-    /// <summary>Data, disks and clocks; goes at the end. Its name tells a later run whose it is.</summary>
+    /// <summary>The temporary directory for data, disks and clock files. Its name identifies the owning run for later cleanup.</summary>
     private string Scratch => Path.Combine(folder, name.ToString());
 
     public async Task<TestBed> MakeAsync(int count, string damagedNode, string topic, CancellationToken cancellationToken)
@@ -74,7 +77,7 @@ internal sealed class TestBedMaker(string bin, string folder, RunName name, Need
     {
         if (cluster is not null)
         {
-            await cluster.DisposeAsync(); // the processes first, then what they stand on
+            await cluster.DisposeAsync(); // stop the processes before removing their resources
         }
 
         foreach (LoopDisk disk in disks)
@@ -107,7 +110,7 @@ internal sealed class TestBedMaker(string bin, string folder, RunName name, Need
         }
         catch (IOException)
         {
-            // Something in it is still mounted; the next run looks after it.
+            // Something is still mounted; the next run cleans it up.
         }
     }
 

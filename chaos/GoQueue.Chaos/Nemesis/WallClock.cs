@@ -3,14 +3,14 @@ using GoQueue.Harness;
 
 namespace GoQueue.Chaos.Nemesis;
 
-/// <summary>The library that lets the wall clock of a node show what a file says (<c>wallclock.c</c>), compiled where it is used.</summary>
+/// <summary>Compiles the preload library (<c>wallclock.c</c>) that skews a node's wall clock according to a file.</summary>
 internal static class WallClock
 {
     public const string Compiler = "cc";
 
     private const string Source = "wallclock.c";
 
-    /// <summary>Answers its path.</summary>
+    /// <summary>Compiles the library and returns its path.</summary>
     /// <exception cref="HarnessException">It does not compile here.</exception>
     public static async Task<string> CompileAsync(string folder)
     {
@@ -20,8 +20,8 @@ internal static class WallClock
         return compiled.IsOk ? library : throw new HarnessException($"the library for clock faults does not compile: {compiled.Errors.Trim()}");
     }
 
-    /// <summary>What a process needs to run with it.</summary>
-    /// <param name="library">Of <see cref="CompileAsync"/>.</param>
+    /// <summary>Returns the environment variables that enable the library.</summary>
+    /// <param name="library">The path returned by <see cref="CompileAsync"/>.</param>
     /// <param name="file">Seconds and speed: <c>+30 x1.0</c>. Read once a second.</param>
     public static IReadOnlyDictionary<string, string> Variables(string library, string file) => new Dictionary<string, string> { ["LD_PRELOAD"] = library, ["WALL_CLOCK_FILE"] = file };
 }

@@ -2,7 +2,7 @@ using GoQueue.Harness.Clusters;
 
 namespace GoQueue.Chaos.Nemesis;
 
-/// <summary>A node loses its disk and comes back empty under its old name: another incarnation, which may not count as the old one.</summary>
+/// <summary>Wipes a node's disk and restarts it under the same name. The cluster must treat it as a new incarnation.</summary>
 internal sealed class WipedDisk(TestBed bed, Random random) : NodeFault(bed, random, 1)
 {
     /// <summary>Kills the process if it runs, and empties its data folder.</summary>
@@ -24,7 +24,7 @@ internal sealed class WipedDisk(TestBed bed, Random random) : NodeFault(bed, ran
 
     protected override async Task HappenAsync(CancellationToken cancellationToken)
     {
-        // Wiped a moment ago it holds nothing yet that could be lost.
+        // A recently wiped node has no data to lose yet.
         await DataFiles.AreThereAsync(Victims[0].Node.Data, DamageWhat.Segments, cancellationToken);
         await ReplaceAsync(Victims[0].Node);
     }

@@ -3,19 +3,19 @@ using GoQueue.Harness;
 
 namespace GoQueue.Chaos.Networks;
 
-/// <summary>What becomes of packets from one place to another.</summary>
+/// <summary>How packets on a cut link are treated.</summary>
 internal enum Cut
 {
-    /// <summary>They vanish.</summary>
+    /// <summary>Packets are dropped.</summary>
     Drop,
 
-    /// <summary>They are answered with a TCP reset.</summary>
+    /// <summary>Packets are rejected with a TCP reset.</summary>
     Reset,
 }
 
 /// <summary>
-/// Which packets do not arrive. The rules stand in the network of the receiver, so that every direction is cut by itself. Faults may overlap: each cut is counted,
-/// and goes when the last fault that made it has gone. Safe from any thread.
+/// Manages packet filters. They are installed in the receiver's namespace, so each direction is cut independently. Cuts are
+/// reference-counted, because faults may overlap. Thread-safe.
 /// </summary>
 internal sealed class Cuts(PrivateNetwork network) : IDisposable
 {
@@ -24,9 +24,9 @@ internal sealed class Cuts(PrivateNetwork network) : IDisposable
     private readonly Dictionary<(Cut Kind, string FromAddress, string ToNode), int> counts = [];
     private readonly SemaphoreSlim gate = new(1, 1);
 
-    /// <summary>Puts the rules, with nothing cut yet, into the network of a node.</summary>
+    /// <summary>Installs the empty nftables rule set in a node's namespace.</summary>
     /// <param name="node">The node.</param>
-    /// <param name="peerPort">Connections to this port of other nodes can be led another road (<see cref="LeadAsync"/>).</param>
+    /// <param name="peerPort">The peer port, whose outgoing connections can be redirected (<see cref="LeadAsync"/>).</param>
     public Task PrepareAsync(string node, int peerPort) => ApplyAsync(node, $$"""
         table inet {{Table}} {
           set dropped { type ipv4_addr; }
@@ -46,17 +46,17 @@ internal sealed class Cuts(PrivateNetwork network) : IDisposable
         }
         """);
 
-    /// <summary>What this address sends to the node does not arrive any more.</summary>
+    /// <summary>Blocks packets from an address to a node.</summary>
     public Task CutAsync(Cut kind, string fromAddress, string toNode) => CountAsync(kind, fromAddress, toNode, 1);
 
-    /// <summary>Takes one <see cref="CutAsync"/> back.</summary>
+    /// <summary>Reverts one <see cref="CutAsync"/>.</summary>
     public Task HealAsync(Cut kind, string fromAddress, string toNode) => CountAsync(kind, fromAddress, toNode, -1);
 
-    /// <summary>New peer connections of the node to that address go to a port of ours instead.</summary>
+    /// <summary>Redirects a node's new peer connections for an address to a proxy port.</summary>
     public Task LeadAsync(string node, string toAddress, string viaAddress, int viaPort) =>
         ApplyAsync(node, $"add element ip {Table}roads roads {{ {toAddress} : {viaAddress} . {viaPort} }}");
 
-    /// <summary>New peer connections of the node to that address go there straight again.</summary>
+    /// <summary>Removes a redirection.</summary>
     public Task UnleadAsync(string node, string toAddress) => ApplyAsync(node, $"delete element ip {Table}roads roads {{ {toAddress} }}");
 
     /// <summary>Ends the connections that the node has with a peer now; both ends see a reset.</summary>

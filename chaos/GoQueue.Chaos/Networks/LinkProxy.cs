@@ -5,7 +5,7 @@ using System.Threading.Channels;
 
 namespace GoQueue.Chaos.Networks;
 
-/// <summary>What the proxy does to what it carries. Takes effect on connections that are there already too.</summary>
+/// <summary>The faults that a proxy applies to its traffic. Changes also affect existing connections.</summary>
 internal sealed record LinkManners
 {
     public static readonly LinkManners Plain = new();
@@ -13,19 +13,19 @@ internal sealed record LinkManners
     /// <summary>Every byte arrives this much later, each way.</summary>
     public TimeSpan Delay { get; init; }
 
-    /// <summary>Nothing arrives, and nothing is closed, until the manners change.</summary>
+    /// <summary>Whether traffic is held back while the connections stay open.</summary>
     public bool IsStalled { get; init; }
 
     /// <summary>
-    /// Requests arrive, replies do not; after this long the connection is reset. Whoever sent will send again what has happened already: the duplicates that a
-    /// network makes by reconnecting. Zero: no.
+    /// If nonzero, requests are delivered, replies are dropped, and the connection is reset after this time. The sender then retries
+    /// requests that already took effect, which produces duplicates.
     /// </summary>
     public TimeSpan LoseRepliesAndReset { get; init; }
 }
 
 /// <summary>
-/// Carries TCP connections to one address, with bad manners where told. At most <see cref="MaxConnections"/> at once, and at most <see cref="MaxHeld"/> pieces held back on
-/// each way: then the sender feels it, as with a real slow link.
+/// A fault-injecting TCP proxy for one address, with up to <see cref="MaxConnections"/> connections. It buffers up to <see cref="MaxHeld"/>
+/// chunks per direction and then applies backpressure, like a real slow link.
 /// </summary>
 internal sealed class LinkProxy : IAsyncDisposable
 {
@@ -155,7 +155,7 @@ internal sealed class LinkProxy : IAsyncDisposable
         Task[] delivering = [DeliverAsync(requests.Reader, called, isReply: false), DeliverAsync(replies.Reader, caller, isReply: true)];
         await Task.WhenAny(delivering);
 
-        // What ends one way ends both, by a reset: peers here never half-close.
+        // Reset both directions when either ends; peers never half-close.
         Abort(caller);
         Abort(called);
         requests.Writer.TryComplete();
@@ -177,7 +177,7 @@ internal sealed class LinkProxy : IAsyncDisposable
         }
         catch (Exception failure) when (failure is SocketException or OperationCanceledException or ObjectDisposedException or ChannelClosedException)
         {
-            // The end of this way.
+            // This direction has closed.
         }
 
         pieces.TryComplete();
@@ -195,7 +195,7 @@ internal sealed class LinkProxy : IAsyncDisposable
                     if (isReply && now.LoseRepliesAndReset > TimeSpan.Zero)
                     {
                         await Task.Delay(now.LoseRepliesAndReset, stop.Token);
-                        return; // and with it the connection
+                        return; // ends the connection
                     }
 
                     TimeSpan left = now.Delay - Stopwatch.GetElapsedTime(at);

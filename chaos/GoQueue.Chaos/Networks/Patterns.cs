@@ -1,12 +1,12 @@
 namespace GoQueue.Chaos.Networks;
 
-/// <summary>Shapes of partitions: which ways are cut, for nodes in some order.</summary>
+/// <summary>Network partition patterns. Each returns the directed links to cut for an ordered list of nodes.</summary>
 internal static class Patterns
 {
-    /// <summary>The first node from all others, both ways.</summary>
+    /// <summary>Isolates the first node in both directions.</summary>
     public static IEnumerable<Way> Single(IReadOnlyList<string> nodes) => nodes.Skip(1).SelectMany(other => Both(nodes[0], other));
 
-    /// <summary>The first half (the smaller one) from the second.</summary>
+    /// <summary>Separates the first (smaller) half from the second.</summary>
     public static IEnumerable<Way> Halves(IReadOnlyList<string> nodes) =>
         nodes.Take(nodes.Count / 2).SelectMany(one => nodes.Skip(nodes.Count / 2).SelectMany(other => Both(one, other)));
 
@@ -17,7 +17,7 @@ internal static class Patterns
         return rest.Take(rest.Length / 2).SelectMany(one => rest.Skip(rest.Length / 2).SelectMany(other => Both(one, other)));
     }
 
-    /// <summary>Every node hears a majority, and no two hear the same one: each hears itself and those right behind it in a ring.</summary>
+    /// <summary>Each node receives from a different majority: itself and its successors in a ring.</summary>
     public static IEnumerable<Way> MajorityRing(IReadOnlyList<string> nodes)
     {
         int heard = nodes.Count / 2; // besides itself
@@ -30,16 +30,16 @@ internal static class Patterns
         }
     }
 
-    /// <summary>The first node is heard by nobody and hears all.</summary>
+    /// <summary>Cuts the first node's outbound links.</summary>
     public static IEnumerable<Way> Mute(IReadOnlyList<string> nodes) => nodes.Skip(1).Select(other => new Way(nodes[0], other));
 
-    /// <summary>The first node hears nobody and is heard by all.</summary>
+    /// <summary>Cuts the first node's inbound links.</summary>
     public static IEnumerable<Way> Deaf(IReadOnlyList<string> nodes) => nodes.Skip(1).Select(other => new Way(other, nodes[0]));
 
     /// <summary>One link, one way.</summary>
     public static IEnumerable<Way> OneWay(IReadOnlyList<string> nodes) => [new Way(nodes[0], nodes[1])];
 
-    /// <summary>The clients from the first node; the nodes see each other.</summary>
+    /// <summary>Separates the clients from the first node. Peer links stay up.</summary>
     public static IEnumerable<Way> ClientsOnly(IReadOnlyList<string> nodes) => Both(Way.Clients, nodes[0]);
 
     private static IEnumerable<Way> Both(string one, string other) => [new Way(one, other), new Way(other, one)];

@@ -6,8 +6,8 @@ using GoQueue.Harness;
 namespace GoQueue.Chaos.Networks;
 
 /// <summary>
-/// A bridge of ours with one network namespace for each node. Nodes have .1, .2, ...; this process, where the clients run, has .254. Whatever happens to links here
-/// happens to nobody else.
+/// An isolated bridge with one network namespace per node. Nodes use .1, .2, ...; this process, which runs the clients, uses .254. Link
+/// faults affect nothing outside it.
 /// </summary>
 internal sealed class PrivateNetwork : IAsyncDisposable
 {
@@ -26,7 +26,7 @@ internal sealed class PrivateNetwork : IAsyncDisposable
         this.prefix = prefix;
     }
 
-    /// <summary>Of this process on the bridge.</summary>
+    /// <summary>This process's address on the bridge.</summary>
     public string OwnAddress => $"{prefix}{OwnLast}";
 
     public static async Task<PrivateNetwork> CreateAsync(RunName name)
@@ -46,7 +46,7 @@ internal sealed class PrivateNetwork : IAsyncDisposable
         }
     }
 
-    /// <summary>A namespace for one more node, connected to the bridge; answers its address.</summary>
+    /// <summary>Creates a node's namespace, connects it to the bridge and returns its address.</summary>
     public async Task<string> AddAsync(string node)
     {
         int number = addresses.Count + 1;
@@ -66,10 +66,13 @@ internal sealed class PrivateNetwork : IAsyncDisposable
 
     public string NamespaceOf(string node) => name.Namespace(node);
 
-    /// <summary>What starts a program inside. <c>ip netns exec</c> would also give it mounts of its own, and disks come and go.</summary>
+    /// <summary>
+    /// Returns the command prefix that runs a program in the node's namespace. <c>ip netns exec</c> is unsuitable: it creates a mount
+    /// namespace, and disks are remounted during a run.
+    /// </summary>
     public IReadOnlyList<string> Into(string node) => ["nsenter", $"--net={PathOf(node)}", "--"];
 
-    /// <summary>Runs something on a thread of its own that lives in the node's network and ends with it.</summary>
+    /// <summary>Runs a function on a temporary thread in the node's network namespace.</summary>
     public Task<T> InsideAsync<T>(string node, Func<T> what)
     {
         TaskCompletionSource<T> done = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -90,7 +93,7 @@ internal sealed class PrivateNetwork : IAsyncDisposable
         return done.Task;
     }
 
-    /// <summary>Takes everything away again; what is not there is no mistake.</summary>
+    /// <summary>Removes all network resources, ignoring missing ones.</summary>
     public async ValueTask DisposeAsync()
     {
         foreach (string node in addresses.Keys)

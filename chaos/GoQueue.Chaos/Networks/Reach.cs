@@ -15,7 +15,7 @@ internal enum Reached
     Silence,
 }
 
-/// <summary>Tries whether one place reaches another, the same way a node would.</summary>
+/// <summary>Tests TCP connectivity as a node would connect.</summary>
 internal static class Reach
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(700);

@@ -1,6 +1,6 @@
 namespace GoQueue.Chaos.Networks;
 
-/// <summary>One direction between two places: nodes by their names, the clients by <see cref="Clients"/>.</summary>
+/// <summary>A directed network link. Endpoints are node names or <see cref="Clients"/>.</summary>
 internal readonly record struct Way(string From, string To)
 {
     public const string Clients = "clients";

@@ -8,7 +8,7 @@ using GoQueue.History.Format;
 
 namespace GoQueue.Chaos.Runs;
 
-/// <summary>How the delayed messages of a run end: all are due within seconds, so the topic must have none left. Writes down what is.</summary>
+/// <summary>Waits at the end of a run for all delayed messages, which are due within seconds, and records any that remain.</summary>
 internal sealed class DelayEnds(TestBed bed, WorkloadPlan plan, IHistoryRecorder recorder)
 {
     private const int MostListed = 10_000;

@@ -11,8 +11,8 @@ using GoQueue.History.Format;
 namespace GoQueue.Chaos.Runs;
 
 /// <summary>
-/// Every partition from its start, as each replica serves it: by a reader in that replica's rack (each node has a rack of its own here). Then, with all nodes stopped,
-/// the batches in the files of each replica, by a reader that knows only the byte table.
+/// Reads every partition in full from each replica, using rack-aware consumers (each node has its own rack). After the nodes have stopped,
+/// it also parses each replica's files with an independent reader.
 /// </summary>
 internal sealed class FinalReads(TestBed bed, WorkloadPlan plan, IHistoryRecorder recorder)
 {
@@ -22,7 +22,7 @@ internal sealed class FinalReads(TestBed bed, WorkloadPlan plan, IHistoryRecorde
 
     private readonly List<Log> logs = [];
 
-    /// <summary>What one replica gave of one partition.</summary>
+    /// <summary>The records of one partition as read from one replica.</summary>
     private sealed record Log(string Node, int Partition, List<HistoryRecord> Records)
     {
         public long Start { get; set; }
@@ -30,7 +30,7 @@ internal sealed class FinalReads(TestBed bed, WorkloadPlan plan, IHistoryRecorde
         public long End { get; set; }
     }
 
-    /// <summary>Reads by the clients' road from every replica; answers what could not be read.</summary>
+    /// <summary>Reads from every replica through the client API. Returns the error, if any.</summary>
     public async Task<string?> ReadAsync(CancellationToken cancellationToken)
     {
         TopicView topic = await bed.Cluster.TopicAsync(plan.Topic, cancellationToken);
@@ -40,7 +40,7 @@ internal sealed class FinalReads(TestBed bed, WorkloadPlan plan, IHistoryRecorde
             unread ??= await ReadAsync(node, [.. topic.Partitions.Where(partition => partition.Replicas.Contains(node)).Select(partition => partition.Partition)], cancellationToken);
         }
 
-        // Brokers go on writing records of their own, so a replica that was asked early may have had less to give: it has to reach what the others gave.
+        // Brokers keep writing internal records, so reread any replica that ended before the others.
         Dictionary<int, long> ends = logs.GroupBy(static log => log.Partition).ToDictionary(static all => all.Key, static all => all.Max(static log => log.End));
         for (int i = 0; i < Repeats && unread is null && logs.Exists(log => log.End < ends[log.Partition]); i++)
         {
@@ -57,12 +57,14 @@ internal sealed class FinalReads(TestBed bed, WorkloadPlan plan, IHistoryRecorde
     {
         foreach (Log log in logs)
         {
-            // Without its data folder its files are not ours to read.
+            // Files can be read only if the node's data directory is known.
             Record(log, dataOf.TryGetValue(log.Node, out string? data) ? ReadFiles(log, Path.Combine(data, "partitions", $"{topicId}-{log.Partition}")) : null);
         }
     }
 
-    /// <summary>The batches as far as they can be read. No excuse for files that were damaged on purpose: they were found and replaced by now.</summary>
+    /// <summary>
+    /// Returns the readable batches. Deliberately corrupted files get no exemption, because the broker must have replaced them by now.
+    /// </summary>
     private List<BatchDigest> ReadFiles(Log log, string folder)
     {
         List<BatchDigest> batches = [];
@@ -104,7 +106,7 @@ internal sealed class FinalReads(TestBed bed, WorkloadPlan plan, IHistoryRecorde
         while (from < log.Records.Count);
     }
 
-    /// <summary>Answers why it could not be read.</summary>
+    /// <summary>Reads one node's replicas. Returns the error, if any.</summary>
     private async Task<string?> ReadAsync(string node, int[] partitions, CancellationToken cancellationToken)
     {
         try

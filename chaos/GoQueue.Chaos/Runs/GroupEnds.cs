@@ -12,8 +12,8 @@ using GoQueue.History.Format;
 namespace GoQueue.Chaos.Runs;
 
 /// <summary>
-/// How the run's two groups end. Does what is left of the queue until the brokers say that nothing is, and waits until the members of the exclusive group have read everything; then writes down
-/// what became a dead letter, what is left, and which offsets are committed.
+/// Finishes the run's two groups: drains the shared group and waits for the exclusive group to catch up. Then records the dead-lettered
+/// messages, the remaining lag and the committed offsets.
 /// </summary>
 internal sealed class GroupEnds(TestBed bed, WorkloadPlan plan, IHistoryRecorder recorder)
 {
@@ -24,7 +24,7 @@ internal sealed class GroupEnds(TestBed bed, WorkloadPlan plan, IHistoryRecorder
 
     private readonly AnyNode nodes = new(bed.Cluster.Rest, () => [bed.Cluster.Serving().Ports.HttpAddress]);
 
-    /// <summary>While the members of the exclusive group still work.</summary>
+    /// <summary>Drains the groups. Call this while the exclusive group's members are still running.</summary>
     public async Task DrainAsync(CancellationToken cancellationToken)
     {
         if (plan.Chosen.Contains("queue"))
@@ -42,7 +42,7 @@ internal sealed class GroupEnds(TestBed bed, WorkloadPlan plan, IHistoryRecorder
         }
     }
 
-    /// <summary>When nobody commits any more.</summary>
+    /// <summary>Records the committed offsets. Call this after all members have stopped.</summary>
     public async Task RecordAsync(CancellationToken cancellationToken)
     {
         if (plan.Chosen.Contains("group"))
@@ -66,7 +66,7 @@ internal sealed class GroupEnds(TestBed bed, WorkloadPlan plan, IHistoryRecorder
         }
     }
 
-    /// <summary>Works until nothing is left to the group; answers how many messages are, after the bound.</summary>
+    /// <summary>Repeats the work until the group's lag is zero or the timeout expires. Returns the remaining lag.</summary>
     private async Task<long> EmptyAsync(string name, Func<Task> work, CancellationToken cancellationToken)
     {
         long began = Stopwatch.GetTimestamp();
@@ -101,7 +101,7 @@ internal sealed class GroupEnds(TestBed bed, WorkloadPlan plan, IHistoryRecorder
         return group;
     }
 
-    /// <summary>Every letter of the shared group, copies too.</summary>
+    /// <summary>Returns the shared group's dead-lettered messages, including duplicates.</summary>
     private async Task<IReadOnlyList<MessageId>> DeadLettersAsync(CancellationToken cancellationToken)
     {
         List<MessageId> letters = [];
@@ -119,14 +119,14 @@ internal sealed class GroupEnds(TestBed bed, WorkloadPlan plan, IHistoryRecorder
         }
         catch (GoQueueException none) when (none.Code == Core.ErrorCode.UnknownTopic)
         {
-            // nothing was given up
+            // No message was dead-lettered.
         }
 
         return letters;
     }
 
     /// <summary>A group as a node describes it.</summary>
-    /// <param name="Left">Messages that it has not done; null when not every partition says.</param>
+    /// <param name="Left">The total lag; null if any partition did not report.</param>
     private sealed record GroupView(long? Left, IReadOnlyList<PartitionPosition> Committed, string Text)
     {
         public static GroupView Read(JsonElement group, WorkloadPlan plan)
@@ -150,7 +150,7 @@ internal sealed class GroupEnds(TestBed bed, WorkloadPlan plan, IHistoryRecorder
             Partitions = [.. group.GetProperty("partitions").EnumerateArray().Select(one => At(one, plan))],
         };
 
-        /// <summary>A group that has begun at the start and committed nothing stands at 0.</summary>
+        /// <summary>Returns the committed offset, or null for 0, which a group reports before its first commit.</summary>
         private static long? CommittedOf(JsonElement partition) =>
             partition.TryGetProperty("committed", out JsonElement offset) && offset.ValueKind == JsonValueKind.Number && offset.GetInt64() > 0 ? offset.GetInt64() : null;
 

@@ -5,14 +5,14 @@ using GoQueue.Harness.Clusters;
 
 namespace GoQueue.Chaos.Runs;
 
-/// <summary>After the last fault: every node runs and serves, every replica is in sync, and the quorum has its voters, within a bound.</summary>
+/// <summary>Waits a bounded time for recovery: all nodes serve, all replicas are in sync, and the quorum has its voters.</summary>
 internal static class Healing
 {
     public static readonly TimeSpan Bound = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
-    /// <summary>What is still wrong after the bound; null when all is well.</summary>
+    /// <summary>Returns the problem that remains at the timeout, or null if the cluster recovered.</summary>
     public static async Task<string?> WaitAsync(TestBed bed, CancellationToken cancellationToken)
     {
         long began = Stopwatch.GetTimestamp();
@@ -60,7 +60,7 @@ internal static class Healing
             }
 
             int voters = quorum.Body.GetProperty("members").EnumerateArray().Count(member => member.GetProperty("role").GetString() == "voter");
-            if (voters < ((Math.Min(bed.Grounds.Count, 5) - 1) | 1)) // the controller makes an odd number vote
+            if (voters < ((Math.Min(bed.Grounds.Count, 5) - 1) | 1)) // the controller keeps an odd number of voters
             {
                 return $"{voters} of {bed.Grounds.Count} nodes vote";
             }

@@ -3,22 +3,22 @@ using GoQueue.History.Events;
 
 namespace GoQueue.Chaos.Runs;
 
-/// <summary>A trial and what the checker says of its history, together with what only the harness knows.</summary>
+/// <summary>A trial's result: the checker's verdict combined with the harness's own observations.</summary>
 internal sealed record Judgement(TrialOutcome Outcome, Verdict Verdict)
 {
-    // Readers assign once and go on for ever, so the checker's own minimum does not fit every kind of operation here.
+    // Consumers assign only once, so the checker's default minimum is too high for some operations.
     public const int MinimumOk = 1;
 
-    /// <summary>Of the messages that were due; with less a run says so.</summary>
+    /// <summary>The report notes when less than this percentage of the planned messages was sent.</summary>
     private const int UsualSendPercent = 75;
 
-    /// <summary>A node that ends by itself breaks a promise even if no message is lost by it.</summary>
+    /// <summary>The overall validity. A node crash invalidates the trial even if no message is lost.</summary>
     public Validity Valid =>
         Verdict.Valid == Validity.False || Outcome.Crashes.Count > 0 ? Validity.False
         : Outcome.IsWhole ? Verdict.Valid
         : Validity.Unknown;
 
-    /// <summary>What belongs to the trial and is no reason for its verdict.</summary>
+    /// <summary>Notes that do not affect the verdict.</summary>
     public IEnumerable<string> Notes => Sent * 100 >= Outcome.DueSends * UsualSendPercent
         ? Outcome.Notes
         : Outcome.Notes.Append($"the producers sent {Sent:N0} of the {Outcome.DueSends:N0} messages expected at their rate: each producer waits for responses, which faults and slow disks delay");
@@ -36,6 +36,6 @@ internal sealed record Judgement(TrialOutcome Outcome, Verdict Verdict)
 
     public static Judgement Of(TrialOutcome outcome) => new(outcome, Check(outcome.HistoryFile));
 
-    /// <summary>By what is asked of histories of this harness.</summary>
+    /// <summary>Checks a history with this harness's options.</summary>
     public static Verdict Check(string historyFile) => HistoryChecker.CheckFile(historyFile, options => options with { MinimumOk = MinimumOk });
 }

@@ -7,12 +7,12 @@ using GoQueue.History.Report.Page;
 
 namespace GoQueue.Chaos.Runs;
 
-/// <summary>Writes the page of a trial beside its history, and the page of a run over all of its trials.</summary>
+/// <summary>Writes each trial's report next to its history, and the run's report covering all trials.</summary>
 internal static class RunReports
 {
     public const string FileName = "report.html";
 
-    /// <summary>Reads the history once more, for the pictures; writes the page of the trial and answers its part in the run's.</summary>
+    /// <summary>Rereads the history for the charts, writes the trial's report and returns its entry for the run's report.</summary>
     public static TrialReport WriteTrial(Judgement judgement)
     {
         TrialReport trial = TrialReader.Read(judgement.Outcome.Trial.Name, judgement.Outcome.HistoryFile, judgement.Verdict, judgement.Outcome.Folder) with
@@ -25,11 +25,11 @@ internal static class RunReports
         return trial with { HistoryFile = Path.Combine(trial.Name, Path.GetFileName(judgement.Outcome.HistoryFile)) };
     }
 
-    /// <param name="title">Of the run.</param>
+    /// <param name="title">The run's title.</param>
     /// <param name="trials">In the order they ran.</param>
     /// <param name="leftOut">Faults that were not possible here, and why.</param>
-    /// <param name="seed">Of the run; null when there is none for all.</param>
-    /// <param name="path">Of the page.</param>
+    /// <param name="seed">The run's seed; null if the trials share none.</param>
+    /// <param name="path">The output path.</param>
     public static void WriteRun(string title, IReadOnlyList<TrialReport> trials, IReadOnlyList<string> leftOut, long? seed, string path) =>
         ReportPage.Write(RunOf(title, trials, leftOut, seed), path);
 
@@ -53,7 +53,7 @@ internal static class RunReports
         };
     }
 
-    /// <summary>Version and commit, as builds put them together.</summary>
+    /// <summary>Splits an informational version into version and commit.</summary>
     private static (string Version, string? Commit) Split(string version)
     {
         int plus = version.IndexOf('+', StringComparison.Ordinal);

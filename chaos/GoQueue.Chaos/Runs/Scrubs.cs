@@ -6,8 +6,8 @@ using GoQueue.Harness.Clusters;
 namespace GoQueue.Chaos.Runs;
 
 /// <summary>
-/// Damage of bytes that nobody reads is promised to be found by the scrub, within its interval. Clusters of a run scrub every few seconds, and where files were damaged the
-/// end waits for whole rounds, so that no damage is left that would have to be excused.
+/// The scrubber must find corruption in unread data within its interval. Test clusters scrub every few seconds, and a trial that corrupted
+/// files waits for complete scrub rounds, so the final checks need no exemptions.
 /// </summary>
 internal static class Scrubs
 {
@@ -16,14 +16,16 @@ internal static class Scrubs
 
     private const string Rounds = "goqueue_storage_scrub_rounds_total";
 
-    /// <summary>The first to end may have begun before, the second finds what is damaged, the third gives the replica time to say so.</summary>
+    /// <summary>
+    /// The first round may have started earlier, the second finds the corruption, and the third gives the replica time to report it.
+    /// </summary>
     private const int RoundsToWait = 3;
 
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(120);
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Every node has verified all that it stores since this was called.</summary>
-    /// <exception cref="HarnessException">It did not within the bound.</exception>
+    /// <summary>Waits until every node has scrubbed all its data since this call.</summary>
+    /// <exception cref="HarnessException">A node did not finish in time.</exception>
     public static async Task WaitAsync(TestBed bed, CancellationToken cancellationToken) =>
         await Task.WhenAll(bed.Grounds.Select(ground => WaitAsync(bed.Cluster, ground.Node, cancellationToken)));
 
@@ -34,7 +36,7 @@ internal static class Scrubs
         while (true)
         {
             double? now = await cluster.Rest.MetricAsync(node, Rounds, cancellationToken);
-            first = now < first ? now : first ?? now; // fewer: another process counts now
+            first = now < first ? now : first ?? now; // a lower count means that the node restarted
             if (now >= first + RoundsToWait)
             {
                 return;

@@ -6,8 +6,8 @@ using GoQueue.Client;
 namespace GoQueue.Chaos.Runs;
 
 /// <summary>
-/// Waits until no transaction is open in the topic: readers of committed messages stop at an open one, so whoever reads or drains the topic before takes everything behind it for lost. Those
-/// that clients left open end with their time-out.
+/// Waits until the topic has no open transaction. Read-committed consumers stop at an open transaction, so later messages would otherwise
+/// appear lost. Abandoned transactions end by timeout.
 /// </summary>
 internal static class TransactionEnds
 {
@@ -35,7 +35,7 @@ internal static class TransactionEnds
         }
     }
 
-    /// <summary>What is still open, or why nobody says; null for nothing.</summary>
+    /// <summary>Describes an open transaction or the failure to list them. Returns null if none is open.</summary>
     private static async Task<string?> FindAsync(GoQueueClient client, string topic, CancellationToken cancellationToken)
     {
         try

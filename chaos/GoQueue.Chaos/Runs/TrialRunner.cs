@@ -13,17 +13,17 @@ using GoQueue.History.Format;
 
 namespace GoQueue.Chaos.Runs;
 
-/// <summary>What came of a trial besides its history.</summary>
-/// <param name="Events">In the history.</param>
-/// <param name="Crashes">Nodes that ended by themselves.</param>
-/// <param name="IsWhole">It came to its end; else it was interrupted, or something of the harness failed.</param>
+/// <summary>The results of a trial other than its history.</summary>
+/// <param name="Events">The number of history events.</param>
+/// <param name="Crashes">Descriptions of unexpected node exits.</param>
+/// <param name="IsWhole">Whether the trial completed without an interruption or a harness failure.</param>
 internal sealed record TrialOutcome(Trial Trial, string Folder, string HistoryFile, long Events, IReadOnlyList<string> Crashes, IReadOnlyList<string> Notes, bool IsWhole, string? Failure)
 {
     /// <summary>Messages that the clients would have sent at their rate, had nothing stopped them.</summary>
     public long DueSends { get; init; }
 }
 
-/// <summary>One cluster from start to the end of its history: clients, faults, healing, final reads, files.</summary>
+/// <summary>Runs one trial on one cluster: workloads, faults, recovery, final reads and file checks.</summary>
 internal sealed class TrialRunner(Func<Trial, string, ITestBedMaker> makerOf, WorkloadPlan plan, int nodes, IReadOnlyList<string> settings, Action<string> say)
 {
     /// <summary>Name of the history in the folder of a trial.</summary>
@@ -31,7 +31,7 @@ internal sealed class TrialRunner(Func<Trial, string, ITestBedMaker> makerOf, Wo
 
     private const int ClientProcesses = 2;
 
-    /// <summary>Readers end a moment after the senders' last messages; else they keep up.</summary>
+    /// <summary>The percentage that consumers must have read. They normally keep up, but stop shortly after the last sends.</summary>
     private const int LeastReadPercent = 90;
 
     private static readonly TimeSpan ProbePatience = TimeSpan.FromSeconds(30);
@@ -40,9 +40,9 @@ internal sealed class TrialRunner(Func<Trial, string, ITestBedMaker> makerOf, Wo
 
     private double dueSends;
 
-    /// <param name="trial">What is to happen.</param>
+    /// <param name="trial">The trial to run.</param>
     /// <param name="folder">For the history, the logs of the nodes, and while it runs their data.</param>
-    /// <param name="cancellationToken">Interrupts: everything is taken away, the history stays as far as it came.</param>
+    /// <param name="cancellationToken">Interrupts the trial. Resources are removed and the partial history is kept.</param>
     public async Task<TrialOutcome> RunAsync(Trial trial, string folder, CancellationToken cancellationToken)
     {
         Directory.CreateDirectory(folder);
@@ -66,7 +66,7 @@ internal sealed class TrialRunner(Func<Trial, string, ITestBedMaker> makerOf, Wo
                 await bed.Cluster.CreateTopicAsync(one.Topic, one.Partitions, one.Replicas, one.MinInSync, one.Settings, cancellationToken);
             }
 
-            await TopicsAsync(bed, bed.Cluster.Serving(), work, history, cancellationToken); // from here on it may not go
+            await TopicsAsync(bed, bed.Cluster.Serving(), work, history, cancellationToken); // from now on the topic must not disappear
             nemesis = new NemesisRunner(bed, history, say);
             await RunAsync(trial, bed, nemesis, work, history, cancellationToken);
             history.Complete();
@@ -78,7 +78,7 @@ internal sealed class TrialRunner(Func<Trial, string, ITestBedMaker> makerOf, Wo
         }
         catch (Exception problem)
         {
-            // Whatever it is: the cluster must be taken away, the history judged, and the next trial run.
+            // After any failure, still remove the cluster, check the history and continue with the next trial.
             failure = problem is HarnessException ? problem.Message : problem.ToString();
             say($"  {failure}");
         }
@@ -120,7 +120,8 @@ internal sealed class TrialRunner(Func<Trial, string, ITestBedMaker> makerOf, Wo
             await Task.Delay(AfterRecovery, cancellationToken);
             dueSends = clients.SendsPerSecond * Stopwatch.GetElapsedTime(started).TotalSeconds;
             await clients.QuietAsync();
-            await new GroupEnds(bed, work.Inputs, history).DrainAsync(cancellationToken); // first: its outputs are for the others
+            // first, because its output feeds the other groups
+            await new GroupEnds(bed, work.Inputs, history).DrainAsync(cancellationToken);
             await TransactionEnds.WaitAsync(bed, work, cancellationToken);
             await new DelayEnds(bed, work, history).WaitAsync(cancellationToken);
             await groups.DrainAsync(cancellationToken);
@@ -130,7 +131,7 @@ internal sealed class TrialRunner(Func<Trial, string, ITestBedMaker> makerOf, Wo
 
         await groups.RecordAsync(cancellationToken);
 
-        await Task.Delay(Settle, cancellationToken); // followers hear of the last high watermark with their next fetch
+        await Task.Delay(Settle, cancellationToken); // followers learn the final high watermark on their next fetch
         history.Observe(Operation.Phase, new PhaseValue { Phase = RunPhase.FinalReads });
         List<(FinalReads Reads, string TopicId)> topics = [];
         string? unread = null;
@@ -152,7 +153,7 @@ internal sealed class TrialRunner(Func<Trial, string, ITestBedMaker> makerOf, Wo
         history.Observe(Operation.Phase, new PhaseValue { Phase = RunPhase.Done });
     }
 
-    /// <summary>Every partition takes a message and gives it back.</summary>
+    /// <summary>Checks that every partition accepts and delivers a message.</summary>
     private static async Task ProbeAsync(TestBed bed, WorkloadPlan work, HistoryWriter history, CancellationToken cancellationToken)
     {
         await using GoQueueClient client = GoQueueClient.Connect(new GoQueueClientOptions { Address = string.Join(',', bed.Cluster.Endpoints), ClientId = "chaos-probe" });
@@ -178,7 +179,7 @@ internal sealed class TrialRunner(Func<Trial, string, ITestBedMaker> makerOf, Wo
         }
     }
 
-    /// <summary>What every node knows at the end: topics, leaders, metadata, and what the cluster itself says it may have lost.</summary>
+    /// <summary>Records each node's final topics, leaders and metadata, and any data loss that the cluster reports.</summary>
     private static async Task DumpAsync(TestBed bed, WorkloadPlan work, HistoryWriter history, CancellationToken cancellationToken)
     {
         Observers observers = new(bed.Cluster, work, history);
@@ -198,7 +199,9 @@ internal sealed class TrialRunner(Func<Trial, string, ITestBedMaker> makerOf, Wo
         }
     }
 
-    /// <summary>Which topics of this run a node knows, while nobody changes them. Those of others, on a cluster that is not ours, may come and go.</summary>
+    /// <summary>
+    /// Records this run's topics as a node lists them, while no client changes them. Other topics of an attached cluster are ignored.
+    /// </summary>
     private static async Task TopicsAsync(TestBed bed, Node node, WorkloadPlan work, HistoryWriter history, CancellationToken cancellationToken)
     {
         RestAnswer topics = await bed.Cluster.Rest.GetAsync(node, "/v1/topics", cancellationToken);

@@ -3,27 +3,27 @@ using GoQueue.Chaos.Nemesis;
 namespace GoQueue.Chaos.Schedules;
 
 /// <summary>One fault of a window.</summary>
-/// <param name="From">Since the begin of the trial.</param>
-/// <param name="Seed">Of everything that the fault draws.</param>
+/// <param name="From">The start time, relative to the trial.</param>
+/// <param name="Seed">The seed for the fault's random choices.</param>
 internal sealed record PlannedFault(FaultKind Kind, TimeSpan From, TimeSpan Length, int Seed)
 {
     public TimeSpan Until => From + Length;
 }
 
-/// <summary>Faults that overlap, and the time behind them in which nothing happens.</summary>
+/// <summary>A set of overlapping faults and the quiet period after them.</summary>
 internal sealed record Window(IReadOnlyList<PlannedFault> Faults)
 {
     /// <summary>
-    /// Whether the next window waits until messages can be written again. On a machine where nodes take long to start, a run that never waits would only ever hit nodes
-    /// that are starting, and one that always waits never would.
+    /// Whether the next window waits until writes succeed again. If nodes start slowly, never waiting would hit only starting nodes, and
+    /// always waiting would never hit one.
     /// </summary>
     public bool IsFollowedByWork { get; init; } = true;
 
-    /// <summary>Whether it waits until nothing is left of the faults: all nodes serve, all replicas are in sync, all members vote.</summary>
+    /// <summary>Whether the next window waits for full recovery: all nodes serve, all replicas are in sync, all members vote.</summary>
     public bool IsFollowedByRecovery { get; init; }
 }
 
-/// <summary>When which faults happen. The same trial always gives the same schedule.</summary>
+/// <summary>Builds the deterministic fault schedule of a trial.</summary>
 internal static class Schedule
 {
     private static readonly (double Least, double Most) CalmSeconds = (4, 9);
@@ -52,7 +52,7 @@ internal static class Schedule
         }
 
         Random random = new(trial.Seed);
-        Random waiting = new(~trial.Seed); // of its own: what else is drawn stays what it was
+        Random waiting = new(~trial.Seed); // a separate generator, so the other draws are unaffected
         double at = FirstCalmSeconds;
         while (true)
         {

@@ -10,8 +10,8 @@ internal static class Trials
     /// <param name="possible">Faults that pairs and mixtures are drawn from.</param>
     /// <param name="pairs">Pairs to draw.</param>
     /// <param name="mixtures">Trials in which faults of all kinds are drawn for each window.</param>
-    /// <param name="length">Of each trial.</param>
-    /// <param name="seed">Of the run.</param>
+    /// <param name="length">The length of each trial.</param>
+    /// <param name="seed">The run's seed.</param>
     public static IEnumerable<Trial> Of(IReadOnlyList<FaultKind> alone, IReadOnlyList<FaultKind> possible, int pairs, int mixtures, TimeSpan length, int seed)
     {
         foreach (FaultKind kind in alone)
@@ -38,8 +38,8 @@ internal static class Trials
     }
 
     /// <summary>
-    /// The same faults and pairs in fewer clusters: up to <paramref name="count"/> one after the other in each trial. Those that need as many nodes go together; mixtures stay what
-    /// they are.
+    /// Packs single faults and pairs into fewer trials, each running up to <paramref name="count"/> in sequence. They are grouped by
+    /// cluster size. Mixtures are unchanged.
     /// </summary>
     public static IEnumerable<Trial> InTurn(IReadOnlyList<Trial> trials, int count, int seed)
     {
@@ -57,7 +57,7 @@ internal static class Trials
         }
     }
 
-    /// <summary>A seed of its own for each trial, so that it is the same whichever others are run with it.</summary>
+    /// <summary>Derives a trial's seed from its name, so that it does not depend on the other trials.</summary>
     private static int SeedOf(int seed, string name)
     {
         uint hash = 2_166_136_261; // FNV-1a: the same in every process

@@ -10,7 +10,7 @@ using GoQueue.History.Format;
 
 namespace GoQueue.Chaos.Workloads;
 
-/// <summary>All clients of a trial, from their begin to their end.</summary>
+/// <summary>Runs all clients of a trial.</summary>
 internal sealed class AllWorkloads : IAsyncDisposable
 {
     private const int PipelinedLanes = 8;
@@ -39,7 +39,7 @@ internal sealed class AllWorkloads : IAsyncDisposable
     /// <summary>The clients that have a process of their own.</summary>
     public IReadOnlyList<ClientHost> Hosts => hosts;
 
-    /// <summary>Messages that the senders mean to send, all together.</summary>
+    /// <summary>The total target send rate.</summary>
     public double SendsPerSecond { get; private set; }
 
     public static AllWorkloads Start(Cluster cluster, WorkloadPlan plan, HistoryWriter recorder)
@@ -163,7 +163,10 @@ internal sealed class AllWorkloads : IAsyncDisposable
         return all;
     }
 
-    /// <summary>Only readers and members of the exclusive group go on, so that they see what is left, however slow the machine is; returns when the last answer of the others is there or given up.</summary>
+    /// <summary>
+    /// Stops all clients except the consumers and the exclusive group's members, which must read the remaining messages even on a slow
+    /// machine. Returns once the stopped clients' operations have completed.
+    /// </summary>
     public async Task QuietAsync()
     {
         await stop.CancelAsync();

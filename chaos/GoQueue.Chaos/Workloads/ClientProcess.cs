@@ -7,43 +7,43 @@ using GoQueue.History.Format;
 namespace GoQueue.Chaos.Workloads;
 
 /// <summary>
-/// One client as the history knows it: a number that has at most one operation open, and is given up for a new one when nobody knows what became of it. Not safe
-/// from several threads: a process does one thing at a time.
+/// A logical client in the history, with at most one operation in flight. After an unknown outcome it switches to a new process number. Not
+/// thread-safe.
 /// </summary>
 internal sealed class ClientProcess(IHistoryRecorder recorder)
 {
     private int number = recorder.NewProcess();
 
-    /// <summary>Messages of this number so far: the second part of their names.</summary>
+    /// <summary>The message counter of the current process number, used in message IDs.</summary>
     private long messages;
 
-    /// <summary>A name for one more message.</summary>
+    /// <summary>Returns a new message ID.</summary>
     public MessageId NextMessage() => new(number, messages++);
 
     public void Invoke(Operation operation, OperationValue value) => recorder.Invoke(number, operation, value);
 
     public void Ok(Operation operation, OperationValue value, string? node = null) => recorder.Ok(number, operation, value, node);
 
-    /// <summary>It did not work: certainly not, or nobody knows, as the table says.</summary>
+    /// <summary>Records an error as a definite failure or an unknown outcome, according to <c>Outcomes</c>.</summary>
     public void Refused(Road road, Operation operation, OperationValue value, ErrorCode code) => Settle(Outcomes.Of(road, code), operation, value, ErrorCodes.Name(code));
 
-    /// <summary>The same for a code as REST tells it.</summary>
+    /// <summary>Records an error from its REST code name.</summary>
     public void Refused(Road road, Operation operation, OperationValue value, string code) => Settle(Outcomes.Of(road, code), operation, value, code);
 
-    /// <summary>Something that this client was told without having asked for it.</summary>
+    /// <summary>Records an observation that has no request.</summary>
     public void Told(Operation operation, OperationValue value) => recorder.Record(number, EventType.Ok, operation, value);
 
-    /// <summary>The same for an answer over REST.</summary>
+    /// <summary>Records an error from a REST response.</summary>
     public void Refused(Road road, Operation operation, OperationValue value, RestAnswer answer) =>
         Settle(Outcomes.Of(road, answer), operation, value, answer.IsUnsent ? "NOT_CONNECTED" : answer.Code);
 
     /// <summary>A transaction that certainly is not committed, and never will be.</summary>
     public void Aborted(TransactionValue value, ErrorCode code) => recorder.Fail(number, Operation.Transaction, value, code == ErrorCode.None ? "aborted" : ErrorCodes.Name(code));
 
-    /// <summary>Nobody knows.</summary>
+    /// <summary>Records an unknown outcome.</summary>
     public void Unknown(Operation operation, OperationValue value, string error) => Settle(EventType.Info, operation, value, error);
 
-    /// <summary>What any failure of the client library says.</summary>
+    /// <summary>Records an exception from the client library.</summary>
     public void Failed(Road road, Operation operation, OperationValue value, Exception failure)
     {
         if (failure is GoQueueException refusal)
@@ -56,7 +56,7 @@ internal sealed class ClientProcess(IHistoryRecorder recorder)
         }
     }
 
-    /// <summary>It did not work, and the caller knows what that says: <see cref="EventType.Fail"/> or <see cref="EventType.Info"/>.</summary>
+    /// <summary>Records an error that the caller has classified as <see cref="EventType.Fail"/> or <see cref="EventType.Info"/>.</summary>
     public void Settled(EventType type, Operation operation, OperationValue value, string error) => Settle(type, operation, value, error);
 
     private void Settle(EventType type, Operation operation, OperationValue value, string error)

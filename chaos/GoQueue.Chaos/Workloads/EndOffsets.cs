@@ -6,7 +6,10 @@ using GoQueue.History.Format;
 
 namespace GoQueue.Chaos.Workloads;
 
-/// <summary>Asks for the ends of partitions all the time, by the client library and over REST: an end that was asked for after an acknowledgement lies behind it.</summary>
+/// <summary>
+/// Continuously queries end offsets through the client library and REST. An end offset must exceed every offset acknowledged before the
+/// request.
+/// </summary>
 internal sealed class EndOffsets(Cluster cluster, WorkloadPlan plan, IHistoryRecorder recorder, double perSecond, Random random)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(8);

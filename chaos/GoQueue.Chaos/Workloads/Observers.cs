@@ -6,7 +6,7 @@ using GoQueue.History.Format;
 
 namespace GoQueue.Chaos.Workloads;
 
-/// <summary>Looks at the metadata of every node all the time: who leads what, and how far it has applied the metadata.</summary>
+/// <summary>Continuously records each node's view of the partition leaders and its applied metadata version.</summary>
 internal sealed class Observers(Cluster cluster, WorkloadPlan plan, IHistoryRecorder recorder)
 {
     private static readonly TimeSpan Between = TimeSpan.FromMilliseconds(500);
@@ -21,7 +21,7 @@ internal sealed class Observers(Cluster cluster, WorkloadPlan plan, IHistoryReco
         }
     }
 
-    /// <summary>What one node knows now; nothing when it does not answer.</summary>
+    /// <summary>Records one node's view, if it responds.</summary>
     public async Task LookAsync(Node node)
     {
         string boot = node.ProcessId.ToString(CultureInfo.InvariantCulture);

@@ -4,10 +4,12 @@ using GoQueue.History.Events;
 
 namespace GoQueue.Chaos.Workloads;
 
-/// <summary>How an operation went to the cluster; decides what a refusal means.</summary>
+/// <summary>How an operation was sent, which determines what an error implies.</summary>
 internal enum Road
 {
-    /// <summary>A message by an idempotent producer of the client library, which repeats by itself: what it says last is not what became of the first try.</summary>
+    /// <summary>
+    /// A send by the library's idempotent producer. It retries internally, so the last error does not rule out an earlier success.
+    /// </summary>
     Producer,
 
     /// <summary>One attempt to store a message over REST.</summary>
@@ -24,12 +26,12 @@ internal enum Road
 }
 
 /// <summary>
-/// What each error code says about an operation: <c>fail</c> (it certainly did not happen, and never will) or <c>info</c> (nobody knows). The whole table stands here;
-/// what is not in it is <c>info</c>: taking an unknown outcome for a failure makes false alarms, taking it for a success hides bugs.
+/// Classifies error codes as <c>fail</c> (definitely no effect, now or later) or <c>info</c> (unknown outcome). Unlisted codes are
+/// <c>info</c>: treating an unknown outcome as a failure causes false alarms, and treating it as a success hides bugs.
 /// </summary>
 internal static class Outcomes
 {
-    /// <summary>Codes that say of one attempt that nothing was written, and will not be.</summary>
+    /// <summary>Codes that guarantee that a publish attempt wrote nothing and never will.</summary>
     private static readonly HashSet<ErrorCode> RefusedPublish =
     [
         ErrorCode.InvalidArgument, ErrorCode.InvalidTopicName, ErrorCode.UnknownTopic, ErrorCode.UnknownPartition, ErrorCode.MessageTooLarge, ErrorCode.CorruptBatch,
@@ -38,14 +40,17 @@ internal static class Outcomes
         ErrorCode.Overloaded, ErrorCode.NotLeader, ErrorCode.DiskFull, ErrorCode.NotEnoughReplicas, ErrorCode.FencedLeaderEpoch, ErrorCode.UnknownLeaderEpoch, ErrorCode.AlreadyDelivered,
     ];
 
-    /// <summary>Codes that say of one attempt to change metadata that it was refused by the newest state.</summary>
+    /// <summary>Codes that guarantee that a metadata change was rejected against the latest state.</summary>
     private static readonly HashSet<ErrorCode> RefusedChange =
     [
         ErrorCode.InvalidArgument, ErrorCode.InvalidTopicName, ErrorCode.UnknownTopic, ErrorCode.TopicAlreadyExists, ErrorCode.UnknownPartition, ErrorCode.InvalidPartitionCount,
         ErrorCode.InvalidConfiguration, ErrorCode.InvalidReplicationFactor, ErrorCode.MalformedRequest, ErrorCode.PreconditionFailed, ErrorCode.UnknownNode, ErrorCode.Overloaded,
     ];
 
-    /// <summary>Codes that say of one attempt that the group and its positions are as before. What the partition's leader says of its log is none of them: it may have written all the same.</summary>
+    /// <summary>
+    /// Codes that guarantee that the group and its offsets are unchanged. Log errors from the partition leader are excluded, because the
+    /// write may have happened.
+    /// </summary>
     private static readonly HashSet<ErrorCode> RefusedConsumer =
     [
         ErrorCode.InvalidArgument, ErrorCode.InvalidGroupName, ErrorCode.MalformedRequest, ErrorCode.UnknownGroup, ErrorCode.GroupTypeMismatch, ErrorCode.DuplicateInstance,
@@ -67,10 +72,10 @@ internal static class Outcomes
         _ => NeverSent.Contains(code) ? EventType.Fail : EventType.Info,
     };
 
-    /// <summary>The same for an answer over REST: no connection, no effect.</summary>
+    /// <summary>Classifies a REST response. A request that never connected had no effect.</summary>
     public static EventType Of(Road road, RestAnswer answer) => answer.IsUnsent ? EventType.Fail : Of(road, answer.Code);
 
-    /// <summary>The same for the stable name of a code, as REST tells it; an unknown one is no answer we know.</summary>
+    /// <summary>Classifies a REST error code name. For a write, an unrecognized name means an unknown outcome.</summary>
     public static EventType Of(Road road, string code) =>
         CodeOf(code) is { } known ? Of(road, known) : road == Road.Read ? EventType.Fail : EventType.Info;
 

@@ -18,7 +18,7 @@ internal sealed class ConsumerPoller(Func<IReadOnlyList<string>> endpoints, Work
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan Between = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>In one poll, about: its line in the history stays small, and the next poll follows at once.</summary>
+    /// <summary>The approximate message limit per poll, which keeps history lines small. The next poll follows immediately.</summary>
     private const int MostMessages = 5_000;
 
     private readonly Dictionary<int, long> positions = new(from);
@@ -38,7 +38,7 @@ internal sealed class ConsumerPoller(Func<IReadOnlyList<string>> endpoints, Work
         }
     }
 
-    /// <summary>Polls until told to stop, or until a poll fails.</summary>
+    /// <summary>Polls until cancelled or until a poll fails.</summary>
     private async Task PollAsync(ClientProcess process, GoQueueConsumer consumer, CancellationToken stop)
     {
         await using IAsyncEnumerator<MessageBatch> batches = consumer.ReadBatchesAsync(stop).GetAsyncEnumerator(CancellationToken.None);
@@ -75,7 +75,7 @@ internal sealed class ConsumerPoller(Func<IReadOnlyList<string>> endpoints, Work
         await ready.EndAsync();
     }
 
-    /// <summary>Answers how many messages the batch has, and one more, so that empty ones count too.</summary>
+    /// <summary>Collects a batch and returns its message count plus one, so that empty batches count too.</summary>
     private int Take(MessageBatch batch, List<PolledPartition> polled)
     {
         polled.Add(Take(batch));
@@ -107,7 +107,7 @@ internal sealed class ConsumerPoller(Func<IReadOnlyList<string>> endpoints, Work
     };
 }
 
-/// <summary>Reads the partitions in turn over REST, page by page, each from a node drawn.</summary>
+/// <summary>Reads the partitions in turn over REST, fetching each page from a random node.</summary>
 internal sealed class RestPoller(Cluster cluster, WorkloadPlan plan, IHistoryRecorder recorder, Random random)
 {
     private const int PageMessages = 200;
@@ -132,7 +132,7 @@ internal sealed class RestPoller(Cluster cluster, WorkloadPlan plan, IHistoryRec
         }
     }
 
-    /// <summary>Answers where to go on, and whether there is probably more.</summary>
+    /// <summary>Reads one page. Returns the next offset and whether the page was full.</summary>
     private async Task<(long Next, bool IsFull)> PollAsync(ClientProcess process, Node node, int partition, long offset)
     {
         PolledPartition polled = new() { Topic = plan.Topic, Partition = partition, From = offset, Records = [] };

@@ -1,6 +1,6 @@
 namespace GoQueue.Chaos.Workloads;
 
-/// <summary>Takes what a source has ready in one go, so that a reader that looks now and then keeps up with any source. Not for several threads.</summary>
+/// <summary>Drains all ready items of an async source, so that a periodic reader keeps up at any rate. Not thread-safe.</summary>
 internal sealed class ReadyItems<T>(IAsyncEnumerator<T> source)
 {
     private Task<bool>? next;
@@ -9,9 +9,9 @@ internal sealed class ReadyItems<T>(IAsyncEnumerator<T> source)
     public bool HasEnded { get; private set; }
 
     /// <summary>Waits for the first item, then takes those that are there already. Nothing when none comes in time, or at the end.</summary>
-    /// <param name="patience">For the first one.</param>
-    /// <param name="take">Called for each, before the source moves on; answers how much it was.</param>
-    /// <param name="most">Of all that <paramref name="take"/> answers; the last item may go beyond.</param>
+    /// <param name="patience">The timeout for the first item.</param>
+    /// <param name="take">Called for each item before the source advances. Returns the item's size.</param>
+    /// <param name="most">The limit on the total size returned by <paramref name="take"/>. The last item may exceed it.</param>
     /// <returns>How much was taken.</returns>
     public async Task<int> TakeAsync(TimeSpan patience, Func<T, int> take, int most)
     {
@@ -22,7 +22,7 @@ internal sealed class ReadyItems<T>(IAsyncEnumerator<T> source)
         {
             if (taken > 0 && !next.IsCompletedSuccessfully)
             {
-                break; // what failed is for the next call
+                break; // the next call reports the failure
             }
 
             HasEnded = !await next;
@@ -38,7 +38,7 @@ internal sealed class ReadyItems<T>(IAsyncEnumerator<T> source)
         return taken;
     }
 
-    /// <summary>The source was told to end: returns when it has.</summary>
+    /// <summary>Waits for the pending read of a cancelled source.</summary>
     public async Task EndAsync()
     {
         if (next is not null)

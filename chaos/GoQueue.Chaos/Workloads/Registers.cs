@@ -8,8 +8,8 @@ using GoQueue.History.Format;
 namespace GoQueue.Chaos.Workloads;
 
 /// <summary>
-/// Topics as registers: created, deleted, and one setting of them changed by compare-and-set, over REST at nodes drawn. A change names the version of the topic that was read
-/// before, and versions are never used twice, so a change that went through replaced exactly the value that was read.
+/// Uses topics as registers: creates and deletes them and compare-and-sets one setting, over REST at random nodes. Each change carries the
+/// version that was read. Versions are never reused, so a successful change replaced exactly the value read.
 /// </summary>
 internal sealed class Registers(Cluster cluster, WorkloadPlan plan, IHistoryRecorder recorder, int client, int topics, double perSecond, Random random)
 {
@@ -71,7 +71,7 @@ internal sealed class Registers(Cluster cluster, WorkloadPlan plan, IHistoryReco
 
     private async Task ChangeAsync(ClientProcess process, Node node, string topic)
     {
-        // What this node knows may be old; then the change is refused by its version.
+        // This read may be stale; the version check then rejects the change.
         RestAnswer now = await SendAsync(node, HttpMethod.Get, $"/v1/topics/{topic}", null);
         if (!now.IsOk || !now.Body.TryGetProperty("version", out JsonElement version))
         {
@@ -93,7 +93,7 @@ internal sealed class Registers(Cluster cluster, WorkloadPlan plan, IHistoryReco
         }
     }
 
-    /// <summary>Never the same twice, also not for another life of a topic: a value says which change made it.</summary>
+    /// <summary>Returns a value that is unique even across re-created topics, so that it identifies its write.</summary>
     private long NextValue() => LeastValue + (values++ * MostClients) + client;
 
     private string NameOf(int number) => $"{plan.Topic}-register-{number.ToString(CultureInfo.InvariantCulture)}";

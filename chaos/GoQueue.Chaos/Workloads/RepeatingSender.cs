@@ -10,7 +10,8 @@ using GoQueue.History.Format;
 namespace GoQueue.Chaos.Workloads;
 
 /// <summary>
-/// Messages with an id and a priority, over REST, each sent again and again for some seconds: until somebody answers, and then once more. Whatever fails meanwhile, each must be there once, where the first answer says.
+/// Publishes messages with an ID and a priority over REST, retrying each until it has been acknowledged twice. Despite faults, each must be
+/// stored exactly once, at the offset in the first response.
 /// </summary>
 internal sealed class RepeatingSender(AnyNode nodes, WorkloadPlan plan, IHistoryRecorder recorder, double perSecond, Random random)
 {
@@ -37,7 +38,7 @@ internal sealed class RepeatingSender(AnyNode nodes, WorkloadPlan plan, IHistory
         process.Invoke(Operation.Send, value);
         long? stored = null;
         RestAnswer answer = default!;
-        EventType worst = EventType.Fail; // of the attempts without success
+        EventType worst = EventType.Fail; // the combined outcome of the failed attempts
         for (int attempt = 0, answers = 0; attempt < MostAttempts && answers < 2; attempt++)
         {
             answer = await nodes.PostAsync($"/v1/topics/{plan.Topic}/publish", body);

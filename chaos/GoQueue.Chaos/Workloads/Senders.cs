@@ -10,8 +10,8 @@ using GoQueue.History.Format;
 namespace GoQueue.Chaos.Workloads;
 
 /// <summary>
-/// One producer of the client library, idempotent, acks all, which sends one message after the other to the partitions in turn; or several of its processes at once, whose
-/// messages then travel in batches and overtake nothing: the pipelined producer.
+/// An idempotent acks=all producer that sends to the partitions in turn. With several concurrent logical processes it is the pipelined
+/// producer, whose batched messages must stay in order.
 /// </summary>
 internal sealed class ProducerSender(Func<IReadOnlyList<string>> endpoints, WorkloadPlan plan, IHistoryRecorder recorder, string name, int lanes, double perSecond)
 {
@@ -66,7 +66,7 @@ internal sealed class ProducerSender(Func<IReadOnlyList<string>> endpoints, Work
     }
 }
 
-/// <summary>Messages over REST, each by one attempt at a node drawn; without a producer identity, so nothing is ever repeated.</summary>
+/// <summary>Publishes over REST with one attempt per message at a random node. It has no producer identity, so it never retries.</summary>
 internal sealed class RestSender(Cluster cluster, WorkloadPlan plan, IHistoryRecorder recorder, double perSecond, Random random)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(8);

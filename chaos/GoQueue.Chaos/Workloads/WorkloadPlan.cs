@@ -17,16 +17,16 @@ internal sealed record WorkloadPlan
     /// <summary>The group whose members have partitions of their own.</summary>
     public string ExclusiveGroup => $"{Topic}-owners";
 
-    /// <summary>The same for the topic whose messages have priorities: one partition, worked on by a group of its own.</summary>
+    /// <summary>The plan of the priority topic, which has one partition and its own group.</summary>
     public WorkloadPlan Priorities => this with { Topic = $"{Topic}-priorities", Partitions = 1, Chosen = Chosen.Contains("priority") ? ["queue"] : [], Settings = StrictPriorities };
 
-    /// <summary>The same for what pipelines turn into messages of the topic. Whatever fails, no input is ever given up.</summary>
+    /// <summary>The plan of the pipelines' input topic, whose settings keep inputs from being dead-lettered.</summary>
     public WorkloadPlan Inputs => this with { Topic = $"{Topic}-inputs", Chosen = Chosen.Contains("pipeline") ? ["group"] : [], Settings = Patient };
 
     /// <summary>The plans of all topics that are there for the whole run.</summary>
     public IReadOnlyList<WorkloadPlan> Topics => [this, .. new[] { Priorities, Inputs }.Where(static one => one.Chosen.Count > 0)];
 
-    /// <summary>Of the topic, besides its replicas.</summary>
+    /// <summary>Topic settings other than replication.</summary>
     public IReadOnlyDictionary<string, object> Settings { get; init; } = new Dictionary<string, object>();
 
     public bool HasPriorities => Settings == StrictPriorities;
@@ -46,11 +46,11 @@ internal sealed record WorkloadPlan
     /// <summary>Clients (a sender and a reader each) in processes of their own.</summary>
     public int ClientProcesses { get; init; }
 
-    /// <summary>Of all choices that clients draw.</summary>
+    /// <summary>The seed for the clients' random choices.</summary>
     public int Seed { get; init; }
 
     public IReadOnlyList<string> Chosen { get; init; } = Names;
 
-    /// <summary>By stock Kafka clients, not by the native client and REST.</summary>
+    /// <summary>Whether to use stock Kafka clients instead of the native client and REST.</summary>
     public bool IsOverKafka { get; init; }
 }

@@ -14,7 +14,7 @@ internal static class AllFigures
     private const int Proposals = 20_000;
     private const string Load = "three brokers and the load on one machine, replication 3, acks all, flushed on every replica, 1 KiB";
 
-    /// <summary>They belong to other sections, and are measured only when they are named.</summary>
+    /// <summary>Benchmarks of other sections, which run only when named.</summary>
     private static readonly string[] OfOtherSections = ["rebalance", "takeover", "crowd", "held"];
 
     private static readonly (string Name, Func<Stage, Task> MeasureAsync)[] Table =
@@ -30,7 +30,7 @@ internal static class AllFigures
         ("held", TransactionFigures.HeldAsync),
     ];
 
-    /// <summary>Answers the exit code: 0 when everything was measured.</summary>
+    /// <summary>Returns the exit code: 0 if all benchmarks ran.</summary>
     public static async Task<int> RunAsync(TestOptions options, string folder, CancellationToken cancellationToken)
     {
         bool hasFailed = false;
@@ -71,14 +71,14 @@ internal static class AllFigures
         Cluster cluster = await stage.ClusterAsync();
         await Task.WhenAll(Enumerable.Range(0, Callers).Select(caller => cluster.CreateTopicAsync($"altered-{caller}", 1, 1, 1, stage.Cancelled)));
         Node controller = await cluster.ControllerAsync(stage.Cancelled);
-        await ProposeAsync(stage, cluster, controller, 3 * Proposals); // until the code is compiled for good
+        await ProposeAsync(stage, cluster, controller, 3 * Proposals); // JIT warm-up
         long began = Stopwatch.GetTimestamp();
         int failed = await ProposeAsync(stage, cluster, controller, Proposals);
         double rate = Proposals / Stopwatch.GetElapsedTime(began).TotalSeconds;
         Row("cluster of 3: Raft proposals", $"{rate:0}/s", "5,000/s", $"topic alterations by REST at the controller, {Callers} callers with a topic each, {Proposals} after {3 * Proposals} to warm up, flushed on a majority; {failed} failed");
     }
 
-    /// <summary>Answers how many failed.</summary>
+    /// <summary>Sends proposals and returns the number that failed.</summary>
     private static async Task<int> ProposeAsync(Stage stage, Cluster cluster, Node controller, int proposals)
     {
         int left = proposals;

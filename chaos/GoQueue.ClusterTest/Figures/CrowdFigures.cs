@@ -7,7 +7,7 @@ using GoQueue.Harness.Clusters;
 
 namespace GoQueue.ClusterTest.Figures;
 
-/// <summary>Very many members that join a group at the same moment, as after a deployment, while somebody else publishes.</summary>
+/// <summary>Measures many members joining a group simultaneously, as after a deployment, while a producer publishes.</summary>
 internal static class CrowdFigures
 {
     private const int Partitions = 100;
@@ -75,7 +75,7 @@ internal static class CrowdFigures
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // everybody is there
+            // All members have joined.
         }
     }
 }

@@ -6,12 +6,12 @@ using GoQueue.Harness.Clusters;
 
 namespace GoQueue.ClusterTest.Figures;
 
-/// <summary>How long a partition takes no acks=all writes after its leader is gone, as the client sees it.</summary>
+/// <summary>Measures how long a partition is unavailable for acks=all writes after losing its leader, as seen by a client.</summary>
 internal static class Failover
 {
     private const double AfterwardsSeconds = 1;
 
-    /// <summary>Answers the exit code.</summary>
+    /// <summary>Returns the exit code.</summary>
     public static async Task<int> RunAsync(TestOptions options, string folder, CancellationToken cancellationToken)
     {
         FailoverFigures killed = await MeasureAsync(options, Path.Combine(folder, "killed"), options.Runs, isKilled: true, cancellationToken);
@@ -21,11 +21,13 @@ internal static class Failover
         return killed.FailedOperations + stopped.FailedOperations == 0 ? 0 : 1;
     }
 
-    /// <summary>The leader of a partition goes and comes back, again and again, under a steady load; each time the longest gap between two acknowledgements counts.</summary>
+    /// <summary>
+    /// Repeatedly stops and restarts a partition's leader under steady load, and records the longest acknowledgement gap each time.
+    /// </summary>
     public static async Task<FailoverFigures> MeasureAsync(TestOptions options, string folder, int runs, bool isKilled, CancellationToken cancellationToken)
     {
         await using Stage stage = new(options, folder, cancellationToken);
-        // One message every 2 ms and no waiting for a batch to fill: the gap is the partition's, not the load's.
+        // One message every 2 ms, so that gaps reflect the partition and not the load.
         await using Trial trial = await stage.TrialAsync(partitions: 1, plan: plan => plan with { Rate = 500, Producers = 1 });
         List<FailoverRun> measured = [];
         for (int run = 0; run < runs; run++)
@@ -54,10 +56,10 @@ internal static class Failover
     }
 }
 
-/// <summary>One time a leader went.</summary>
+/// <summary>The result of one failover.</summary>
 internal sealed record FailoverRun(TimeSpan Unavailable, bool WasController);
 
-/// <summary>All of them.</summary>
+/// <summary>The results of all failovers.</summary>
 internal sealed record FailoverFigures(IReadOnlyList<FailoverRun> Runs, int FailedOperations)
 {
     public double Median => Sorted[Runs.Count / 2];

@@ -7,16 +7,17 @@ using GoQueue.Harness.Clusters;
 
 namespace GoQueue.ClusterTest.Figures;
 
-/// <summary>Consumer groups when members come and leaders go: figures of the section "queue" of the benchmarks.</summary>
+/// <summary>Measures rebalances and leader failover of consumer groups, for the "queue" benchmark section.</summary>
 internal static class GroupFigures
 {
     private const int Partitions = 300;
     private const int Members = 100;
-    private const int MessagesPerSecond = 10 * Partitions; // half of what keeps two cores busy: a partition that pauses shall do so for its group
+    // Half the load that saturates two cores, so that any pause is due to the rebalance.
+    private const int MessagesPerSecond = 10 * Partitions;
     private const int InFlight = 100_000;
-    private const int MostPerConsumer = 1_000; // that one consumer may have leased from a partition
+    private const int MostPerConsumer = 1_000; // the lease limit per consumer and partition
 
-    /// <summary>Half of the members have all partitions; then the other half joins at once. What does not move must not pause.</summary>
+    /// <summary>Starts with half of the members, then adds the rest simultaneously. Partitions that do not move must not pause.</summary>
     public static async Task RebalanceAsync(Stage stage)
     {
         Cluster cluster = await stage.ClusterAsync(nodes: 1);
@@ -73,7 +74,9 @@ internal static class GroupFigures
         Task EveryoneHasAsync(int partitions) => UntilAsync($"every member has {partitions} partitions", () => members.TrueForAll(member => member.Assignment.Count == partitions), stage.Cancelled);
     }
 
-    /// <summary>A partition whose leader dies while very many of its messages are leased: acknowledged ones must not come again, all others must.</summary>
+    /// <summary>
+    /// Kills a leader while many messages are leased. Acknowledged messages must not be redelivered, and all others must be.
+    /// </summary>
     public static async Task TakeoverAsync(Stage stage)
     {
         Cluster cluster = await stage.ClusterAsync();
@@ -153,7 +156,7 @@ internal static class GroupFigures
         }
     }
 
-    /// <summary>Reads by offset, which no group can pause: its gaps are those of the machine.</summary>
+    /// <summary>Reads by offset as a baseline. Rebalances cannot pause this consumer, so its gaps are machine noise.</summary>
     private static async Task FollowAsync(GoQueueClient client, GapMeter gaps, CancellationToken stop)
     {
         await using GoQueueConsumer follower = client.CreateConsumer(new ConsumerOptions { Topic = "spread", Start = StartPosition.Latest });
@@ -212,7 +215,7 @@ internal static class GroupFigures
             longest[partition] = Math.Max(longest[partition], before == 0 ? 0 : now - before);
         }
 
-        /// <summary>Of the partitions that count when the work is over, and of the others.</summary>
+        /// <summary>Measures gaps during the work, separately for the partitions selected at its end and for the others.</summary>
         public async Task<(Gaps Counted, Gaps Others)> MeasureAsync(Func<int, bool> counts, Func<Task> work)
         {
             Array.Clear(longest);
@@ -222,7 +225,7 @@ internal static class GroupFigures
         }
     }
 
-    /// <summary>Milliseconds.</summary>
+    /// <summary>Gap statistics in milliseconds.</summary>
     private sealed record Gaps(double Median, double Largest)
     {
         public static Gaps Of(IEnumerable<double> millis)

@@ -6,7 +6,10 @@ using GoQueue.Harness.Clusters;
 
 namespace GoQueue.ClusterTest.Figures;
 
-/// <summary>How long readers of committed messages stand still when somebody dies while a transaction is open: a figure of the section "transactions" of the benchmarks.</summary>
+/// <summary>
+/// Measures how long read-committed consumers stall when a client or node dies during a transaction, for the "transactions" benchmark
+/// section.
+/// </summary>
 internal static class TransactionFigures
 {
     private const string Topic = "transfers";
@@ -26,7 +29,7 @@ internal static class TransactionFigures
             ("the leader of the partition", async () => await cluster.LeaderAsync(Topic, 0, stage.Cancelled)),
             ("the controller", async () => await cluster.ControllerAsync(stage.Cancelled)),
         ];
-        await HoldAsync(stage, cluster, null); // warm
+        await HoldAsync(stage, cluster, null); // warm-up
         double longest = 0;
         List<string> each = [];
         foreach ((string who, Func<Task<Node?>> findAsync) in faults)
@@ -48,7 +51,7 @@ internal static class TransactionFigures
             $"from the begin until a message behind the transaction is read; cluster of 3, {Rounds} times SIGKILL of each, time-out {TimeoutMillis} ms; {string.Join(", ", each)}");
     }
 
-    /// <param name="stage">Of the figure.</param>
+    /// <param name="stage">The benchmark's environment.</param>
     /// <param name="cluster">All nodes serve, before and after.</param>
     /// <param name="victim">Null: the client dies.</param>
     private static async Task<TimeSpan> HoldAsync(Stage stage, Cluster cluster, Node? victim)

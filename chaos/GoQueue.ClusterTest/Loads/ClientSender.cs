@@ -7,7 +7,7 @@ namespace GoQueue.ClusterTest.Loads;
 /// <summary>One producer of the client library: idempotent, acks all, at a steady rate.</summary>
 internal sealed class ClientSender(Cluster cluster, LoadPlan plan, Journal journal, int producer)
 {
-    // What is to be settled is settled by then: closing is only for a load that is abandoned.
+    // Only an abandoned load still has pending messages when it closes.
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(2);
 
     public async Task RunAsync(CancellationToken stop, CancellationToken abandon)

@@ -5,22 +5,22 @@ namespace GoQueue.ClusterTest.Loads;
 /// <summary>What a sender knows of a message.</summary>
 internal enum Outcome : byte
 {
-    /// <summary>Sent, and not answered yet.</summary>
+    /// <summary>Sent and awaiting a response.</summary>
     Pending,
 
-    /// <summary>Promised.</summary>
+    /// <summary>Acknowledged by the broker.</summary>
     Acknowledged,
 
-    /// <summary>Given up. It may be stored, once, or not at all.</summary>
+    /// <summary>Failed with an unknown outcome. The message is stored at most once.</summary>
     Unknown,
 }
 
-/// <summary>One message as it was sent and answered.</summary>
-/// <param name="Offset">-1 when the answer did not say.</param>
+/// <summary>A sent message and its outcome.</summary>
+/// <param name="Offset">The offset, or -1 if the response had none.</param>
 /// <param name="SettledAt">Ticks of <see cref="Stopwatch"/>.</param>
 internal readonly record struct Entry(int Partition, Outcome Outcome, long Offset, long SettledAt);
 
-/// <summary>Everything that was sent and what was answered, by producer and sequence. Safe from any thread.</summary>
+/// <summary>Records all sent messages and their outcomes, by producer and sequence. Thread-safe.</summary>
 internal sealed class Journal(int producers)
 {
     private const int MaxExamples = 10;
@@ -72,7 +72,7 @@ internal sealed class Journal(int producers)
         }
     }
 
-    /// <summary>Answers that promised less than asked for: too few replicas, or not flushed.</summary>
+    /// <summary>Acknowledgements with less durability than requested: too few replicas, or not fsynced.</summary>
     public IReadOnlyList<string> WeakAcks
     {
         get
@@ -93,7 +93,7 @@ internal sealed class Journal(int producers)
         }
     }
 
-    /// <summary>Notes a message before it is sent; answers its sequence.</summary>
+    /// <summary>Records a message before it is sent and returns its sequence.</summary>
     public int Begin(int producer, int partition)
     {
         lock (gate)

@@ -5,8 +5,8 @@ using GoQueue.Harness.Clusters;
 namespace GoQueue.ClusterTest.Loads;
 
 /// <summary>
-/// Several producers that send at a steady rate, whatever comes back. Message i of a producer goes to partition i modulo the partitions, so that every
-/// partition has its own stream and a stall of one shows.
+/// Several producers that send at a steady rate regardless of responses. Each sends to the partitions round-robin, so a stall of any
+/// partition is visible.
 /// </summary>
 internal sealed class Load : IAsyncDisposable
 {
@@ -44,7 +44,7 @@ internal sealed class Load : IAsyncDisposable
         return new Load(plan, journal, stop, abandon, producers);
     }
 
-    /// <summary>Returns when so many more messages are acknowledged: the load flows (again).</summary>
+    /// <summary>Waits until the given number of additional messages has been acknowledged.</summary>
     public Task<TimeSpan> FlowsAsync(int more, TimeSpan patience, CancellationToken cancellationToken)
     {
         long from = Journal.Acknowledged;
@@ -58,7 +58,7 @@ internal sealed class Load : IAsyncDisposable
         await Task.WhenAll(producers);
     }
 
-    /// <summary>Ends without waiting for answers; after <see cref="StopAsync"/> there are none to wait for.</summary>
+    /// <summary>Stops without waiting for responses. After <see cref="StopAsync"/>, none are outstanding.</summary>
     public async ValueTask DisposeAsync()
     {
         await abandon.CancelAsync();

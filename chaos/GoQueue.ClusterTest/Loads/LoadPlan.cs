@@ -1,16 +1,16 @@
 namespace GoQueue.ClusterTest.Loads;
 
-/// <summary>By which road messages go in.</summary>
+/// <summary>The API used to publish.</summary>
 internal enum Road
 {
     /// <summary>The client library: idempotent, acks all.</summary>
     Client,
 
-    /// <summary>REST through nodes in turn, acks all, repeated until acknowledged; duplicates are possible and only counted.</summary>
+    /// <summary>REST to the nodes in turn with acks=all, retried until acknowledged. Duplicates are counted but allowed.</summary>
     Rest,
 }
 
-/// <summary>What is sent.</summary>
+/// <summary>The parameters of a load.</summary>
 internal sealed record LoadPlan
 {
     public required string Topic { get; init; }
@@ -29,6 +29,6 @@ internal sealed record LoadPlan
     /// <summary>Replicas that must hold a message before it may be acknowledged.</summary>
     public int MinInSync { get; init; } = 2;
 
-    /// <summary>After this long the client gives a message up.</summary>
+    /// <summary>The time after which the client fails an unacknowledged message.</summary>
     public TimeSpan DeliveryTimeout { get; init; } = TimeSpan.FromSeconds(90);
 }

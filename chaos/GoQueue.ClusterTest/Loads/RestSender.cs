@@ -6,8 +6,8 @@ using GoQueue.Harness.Clusters;
 namespace GoQueue.ClusterTest.Loads;
 
 /// <summary>
-/// One producer over REST, acks all: one message after the other, each to the next node, repeated until it is acknowledged. REST has no
-/// producer identity, so a repeat may store a message twice.
+/// A REST producer with acks=all. It sends one message at a time to the nodes in turn and retries until acknowledged. REST has no producer
+/// identity, so a retry may store a duplicate.
 /// </summary>
 internal sealed class RestSender(Cluster cluster, LoadPlan plan, Journal journal, int producer)
 {
@@ -31,7 +31,7 @@ internal sealed class RestSender(Cluster cluster, LoadPlan plan, Journal journal
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // Told to stop.
+            // The load was stopped.
         }
     }
 

@@ -6,8 +6,8 @@ using System.Text;
 namespace GoQueue.ClusterTest.Loads;
 
 /// <summary>
-/// A message that says who sent it and proves that it is whole: <c>producer.sequence.crc.padding</c>, printable, so that every road carries it the
-/// same way. The checksum is over producer, sequence and padding.
+/// A self-identifying, checksummed message: <c>producer.sequence.crc.padding</c>. It is printable, so every API carries it unchanged. The
+/// checksum covers producer, sequence and padding.
 /// </summary>
 internal readonly record struct TestMessage(int Producer, int Sequence)
 {
@@ -19,7 +19,7 @@ internal readonly record struct TestMessage(int Producer, int Sequence)
         return Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{producer:d4}.{sequence:d9}.{Checksum(producer, sequence, Encoding.ASCII.GetBytes(padding)):x8}.{padding}"));
     }
 
-    /// <summary>Null when it is none of ours or damaged.</summary>
+    /// <summary>Returns null if the body is corrupt or not a test message.</summary>
     public static TestMessage? Decode(ReadOnlySpan<byte> body) =>
         body.Length >= HeadBytes && body[4] == '.' && body[14] == '.' && body[23] == '.'
         && Utf8Parser.TryParse(body[..4], out int producer, out int used) && used == 4

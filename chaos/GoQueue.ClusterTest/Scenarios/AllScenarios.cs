@@ -3,7 +3,7 @@ using GoQueue.Harness;
 
 namespace GoQueue.ClusterTest.Scenarios;
 
-/// <summary>The table of scenarios, and running it: a line for each.</summary>
+/// <summary>Lists and runs the scenarios, printing one line for each.</summary>
 internal static class AllScenarios
 {
     private static readonly Scenario[] Table =
@@ -38,7 +38,7 @@ internal static class AllScenarios
         }
     }
 
-    /// <summary>Answers the exit code: 0 when every scenario held.</summary>
+    /// <summary>Returns the exit code: 0 if every scenario passed.</summary>
     public static async Task<int> RunAsync(TestOptions options, string folder, CancellationToken cancellationToken)
     {
         string? unknown = options.Only.FirstOrDefault(name => Table.All(scenario => scenario.Name != name));

@@ -4,11 +4,13 @@ using GoQueue.Harness.Clusters;
 
 namespace GoQueue.ClusterTest.Scenarios;
 
-/// <summary>Clients of the public ports at the peer port, and a peer at the public ports: each gets a quick end, and the node says what came.</summary>
+/// <summary>
+/// Connects clients to the peer port and a peer to the client ports. The node must close each connection promptly and log what it received.
+/// </summary>
 internal static class CrossedPorts
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan HeaderTimeout = TimeSpan.FromSeconds(15); // http.header-timeout unless told otherwise
+    private static readonly TimeSpan HeaderTimeout = TimeSpan.FromSeconds(15); // the default of http.header-timeout
 
     public static async Task RunAsync(Stage stage)
     {
@@ -34,7 +36,7 @@ internal static class CrossedPorts
 
         foreach ((string what, int port) in new[] { ("REST", node.Ports.Http), ("gRPC", node.Ports.Grpc), ("metrics", node.Ports.Metrics) })
         {
-            // To the gRPC listener a line without an end may still become a request of HTTP/1.1; it ends with the header time-out.
+            // The gRPC listener treats an unterminated line as a possible HTTP/1.1 request until the header timeout.
             TimeSpan patience = what == "gRPC" ? HeaderTimeout + Patience : Patience;
             (byte[] back, bool ended) = await RawConnection.SendAsync(port, PeerHello.Speaking(1, 1, 40), patience, stage.Cancelled);
             stage.FailIf(!ended, $"a peer at the {what} port: the connection stays open, {back.Length} bytes came");

@@ -4,14 +4,17 @@ using GoQueue.Harness.Clusters;
 
 namespace GoQueue.ClusterTest.Scenarios;
 
-/// <summary>The metadata quorum alone: topics are altered through all nodes, and nodes are killed under it.</summary>
+/// <summary>Tests the metadata quorum by altering topics through all nodes while nodes are killed.</summary>
 internal static class Decisions
 {
     private const int Callers = 12;
     private const int LeastInRun = 60;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
 
-    /// <summary>SIGKILL of all nodes at once, again and again. Each caller counts upwards, so that a topic may never say less than was answered, nor more than was asked for.</summary>
+    /// <summary>
+    /// Repeatedly kills all nodes simultaneously. Each caller writes increasing values, so a topic's value must lie between the last
+    /// acknowledged and the last requested one.
+    /// </summary>
     public static async Task SurviveAsync(Stage stage)
     {
         Cluster cluster = await stage.ClusterAsync();
@@ -44,7 +47,7 @@ internal static class Decisions
                 await node.ReadyAsync(stage.Cancelled);
             }
 
-            // A node shows what was decided before a decision that it answered itself.
+            // After acknowledging a change, a node reflects all earlier changes.
             Node asked = cluster.Nodes[run % cluster.Nodes.Count];
             await Wait.UntilAsync("the metadata can be changed again", Patience, () => fence.AlterAsync(cluster, asked, stage.Cancelled), stage.Cancelled);
             foreach (Caller caller in callers)
@@ -58,7 +61,7 @@ internal static class Decisions
         stage.Note($"{stage.Options.Runs} kills of all nodes, {callers.Sum(static caller => caller.Answers):N0} answered decisions, {stage.Failures.Count} lost");
     }
 
-    /// <summary>How long nothing is decided after SIGKILL of the controller: until another node answers a change that was asked for behind it.</summary>
+    /// <summary>Measures the time from killing the controller until another node acknowledges a new metadata change.</summary>
     public static async Task GoOnAsync(Stage stage)
     {
         Cluster cluster = await stage.ClusterAsync();
@@ -87,7 +90,7 @@ internal static class Decisions
         stage.Note($"next decision after a median of {sorted[sorted.Length / 2]:0} ms, {sorted[0]:0} to {sorted[^1]:0}, of {sorted.Length} kills");
     }
 
-    /// <summary>Gives a topic one number after the other.</summary>
+    /// <summary>Writes increasing values to one topic setting.</summary>
     private sealed class Caller(string topic)
     {
         private static readonly TimeSpan AnswerPatience = TimeSpan.FromSeconds(20);
@@ -111,11 +114,11 @@ internal static class Decisions
             }
             catch (OperationCanceledException) when (isOver.IsCancellationRequested)
             {
-                // Nobody knows what became of the last one.
+                // The last request has an unknown outcome.
             }
         }
 
-        /// <summary>False when it was not answered, or refused; then it may be decided or not.</summary>
+        /// <summary>Writes the next value. Returns false on an error or timeout, in which case the outcome is unknown.</summary>
         public async Task<bool> AlterAsync(Cluster cluster, Node node, CancellationToken cancellationToken)
         {
             Asked++;

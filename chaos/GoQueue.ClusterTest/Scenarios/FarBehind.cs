@@ -33,9 +33,9 @@ internal static class FarBehind
     }
 }
 
-/// <summary>How a follower came back.</summary>
+/// <summary>The result of a follower's catch-up.</summary>
 /// <param name="Took">From the start of its process until it was in sync.</param>
-/// <param name="Started">Of that, until it was ready.</param>
+/// <param name="Started">The part of that time until the process was ready.</param>
 internal sealed record CatchUp(int Mebibytes, TimeSpan Took, TimeSpan Started, long Bytes)
 {
     public double MegabytesPerSecond => Mebibytes * 1.048576 / Math.Max(0.001, (Took - Started).TotalSeconds);

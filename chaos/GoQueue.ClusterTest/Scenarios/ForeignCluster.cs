@@ -2,7 +2,7 @@ using GoQueue.Harness.Clusters;
 
 namespace GoQueue.ClusterTest.Scenarios;
 
-/// <summary>In the place of a node there is one that belongs to another cluster: it is refused by name, and nobody is harmed.</summary>
+/// <summary>Replaces a node with one from another cluster. It must be rejected by its cluster ID without disturbing the others.</summary>
 internal static class ForeignCluster
 {
     public static async Task RunAsync(Stage stage)

@@ -4,8 +4,8 @@ using GoQueue.Harness.Clusters;
 namespace GoQueue.ClusterTest.Scenarios;
 
 /// <summary>
-/// The disk of one node has no room left, under load. On a follower: it falls out of the ISR and the others go on. On a leader: what cannot be
-/// stored is refused or somebody else leads; nothing that was acknowledged is lost. When there is room again, all is as before.
+/// Fills one node's disk under load. A follower must leave the ISR while the others continue. A leader must reject writes or be replaced,
+/// without losing acknowledged messages. The cluster must recover once space is freed.
 /// </summary>
 internal static class FullDisk
 {
@@ -37,7 +37,7 @@ internal static class FullDisk
         }
         finally
         {
-            await stage.DisposeAsync(); // the nodes first, then what they stand on
+            await stage.DisposeAsync(); // stop the nodes before unmounting their disks
             foreach (SmallDisk disk in disks.Values)
             {
                 await disk.DisposeAsync();
@@ -47,7 +47,7 @@ internal static class FullDisk
 
     private static async Task FillAsync(Stage stage, Cluster cluster, Dictionary<string, SmallDisk> disks, bool isLeader)
     {
-        // Small segments, so that files grow in small steps and a full disk is felt at once; large messages for the same reason.
+        // Large messages make the full disk take effect quickly.
         await using Trial trial = await stage.TrialAsync(partitions: 1, cluster: cluster, plan: plan => plan with { Rate = 300, Bytes = 8 << 10 });
         Node leader = await trial.LeaderAsync();
         Node controller = await trial.ControllerAsync();

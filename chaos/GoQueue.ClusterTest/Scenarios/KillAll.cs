@@ -2,7 +2,7 @@ using GoQueue.Harness.Clusters;
 
 namespace GoQueue.ClusterTest.Scenarios;
 
-/// <summary>SIGKILL of all nodes at the same moment under load, and all of them again.</summary>
+/// <summary>Kills all nodes simultaneously under load and restarts them.</summary>
 internal static class KillAll
 {
     public static async Task RunAsync(Stage stage)

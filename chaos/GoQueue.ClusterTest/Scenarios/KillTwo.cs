@@ -4,12 +4,12 @@ using GoQueue.Harness.Clusters;
 namespace GoQueue.ClusterTest.Scenarios;
 
 /// <summary>
-/// Two of three are gone: nothing may be acknowledged, and every write gets an explicit refusal. Before, with one gone, a topic that wants all three
-/// refuses with NOT_ENOUGH_REPLICAS while the one that wants two goes on.
+/// With one of three nodes down, a topic that needs three in-sync replicas must fail with NOT_ENOUGH_REPLICAS, while one that needs two
+/// continues. With two down, every write must be rejected explicitly.
 /// </summary>
 internal static class KillTwo
 {
-    private const double RefusedSeconds = 12; // longer than a follower may lag: what comes after is refused before the append
+    private const double RefusedSeconds = 12; // Exceeds the follower lag limit, so later writes are rejected before the append.
 
     public static async Task RunAsync(Stage stage)
     {
@@ -28,7 +28,7 @@ internal static class KillTwo
         stage.FailIf(strict.Keys.Any(code => code != "NOT_ENOUGH_REPLICAS"), $"two in sync, three wanted: {Probe.Sum(strict)}");
 
         await victims[1].KillAsync();
-        await stage.PauseAsync(0.2); // what was under way is answered
+        await stage.PauseAsync(0.2); // let in-flight responses arrive
         long before = trial.Journal.Acknowledged;
         SortedDictionary<string, int> alone = await Probe.CodesAsync(stage, cluster, survivor, "probe", RefusedSeconds);
         stage.FailIf(alone.ContainsKey("OK"), $"alone and yet acknowledged: {Probe.Sum(alone)}");

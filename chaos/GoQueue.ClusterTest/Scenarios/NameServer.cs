@@ -5,7 +5,7 @@ using System.Text;
 
 namespace GoQueue.ClusterTest.Scenarios;
 
-/// <summary>A name server of the test's own on loopback, over UDP: A and SRV records that a scenario gives and takes away while nodes ask.</summary>
+/// <summary>A loopback UDP DNS server with A and SRV records that a scenario adds while nodes are querying it.</summary>
 internal sealed class NameServer : IDisposable
 {
     private const ushort TypeAddress = 1;
@@ -25,7 +25,7 @@ internal sealed class NameServer : IDisposable
 
     public string Address => socket.LocalEndPoint!.ToString()!;
 
-    /// <summary>Questions so far, of whatever kind.</summary>
+    /// <summary>The number of queries received.</summary>
     public int Questions => Volatile.Read(ref questions);
 
     public void AddAddress(string name, string address) => Add(name, TypeAddress, IPAddress.Parse(address).GetAddressBytes());
@@ -44,7 +44,8 @@ internal sealed class NameServer : IDisposable
 
     private void Add(string name, ushort type, byte[] data)
     {
-        byte[] record = [0xC0, 12, (byte)(type >> 8), (byte)type, 0, 1, 0, 0, 0, 1, (byte)(data.Length >> 8), (byte)data.Length, .. data]; // the name is that of the question
+        // the name is a pointer to the DNS question
+        byte[] record = [0xC0, 12, (byte)(type >> 8), (byte)type, 0, 1, 0, 0, 0, 1, (byte)(data.Length >> 8), (byte)data.Length, .. data];
         lock (gate)
         {
             if (!records.TryGetValue(Key(name, type), out List<byte[]>? known))
@@ -73,12 +74,12 @@ internal sealed class NameServer : IDisposable
             }
             catch (SocketException)
             {
-                // Whoever asked is gone.
+                // The client has gone.
             }
         }
     }
 
-    /// <summary>What there is of this name and type; nothing is an answer too.</summary>
+    /// <summary>Builds the response to a query, which may have no records.</summary>
     private byte[] AnswerTo(ReadOnlySpan<byte> question)
     {
         int at = 12;

@@ -4,8 +4,8 @@ using GoQueue.Harness.Clusters;
 namespace GoQueue.ClusterTest.Scenarios;
 
 /// <summary>
-/// SIGSTOP of one node under load for a part and for several times of the time-outs: its connections stay open and nobody answers. It may
-/// acknowledge nothing after it woke up into a cluster that went on without it.
+/// Pauses one node with SIGSTOP under load, for both less and much more than the timeouts. Its connections stay open. After resuming, it
+/// must acknowledge nothing if the cluster has replaced it.
 /// </summary>
 internal static class PauseOne
 {

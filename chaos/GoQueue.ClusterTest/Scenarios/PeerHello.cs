@@ -3,7 +3,7 @@ using System.Numerics;
 
 namespace GoQueue.ClusterTest.Scenarios;
 
-/// <summary>The first bytes of a peer, by the byte table of docs/internals/peer-protocol.md.</summary>
+/// <summary>Builds peer handshakes from the byte layout in docs/internals/peer-protocol.md.</summary>
 internal static class PeerHello
 {
     public const int NoCommonVersion = 2;
@@ -39,7 +39,7 @@ internal static class PeerHello
         return hello;
     }
 
-    /// <summary>The reason of a refusal; null when the answer is none.</summary>
+    /// <summary>Returns the rejection code, or null if the response is not a rejection.</summary>
     public static int? Refusal(byte[] answer) =>
         answer.Length >= 16 && answer.AsSpan(0, 4).SequenceEqual("GQPR"u8) && BinaryPrimitives.ReadUInt16BigEndian(answer.AsSpan(4)) == 0
             ? BinaryPrimitives.ReadUInt16BigEndian(answer.AsSpan(6))

@@ -3,10 +3,13 @@ using System.Net.Sockets;
 
 namespace GoQueue.ClusterTest.Scenarios;
 
-/// <summary>Bytes to a port, and what comes back.</summary>
+/// <summary>Exchanges raw bytes with a loopback port.</summary>
 internal static class RawConnection
 {
-    /// <summary>Sends and reads until the other side closes or <paramref name="patience"/> is over; answers what came and whether it was closed.</summary>
+    /// <summary>
+    /// Sends bytes and reads until the peer closes or <paramref name="patience"/> expires. Returns the response and whether the peer
+    /// closed.
+    /// </summary>
     public static async Task<(byte[] Answer, bool IsClosed)> SendAsync(int port, byte[] bytes, TimeSpan patience, CancellationToken cancellationToken)
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

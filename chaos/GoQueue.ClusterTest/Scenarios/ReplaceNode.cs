@@ -3,7 +3,7 @@ using GoQueue.Harness.Clusters;
 
 namespace GoQueue.ClusterTest.Scenarios;
 
-/// <summary>Under load a fourth node joins, one of the first three is drained onto it, stopped and removed for good.</summary>
+/// <summary>Under load, adds a fourth node, then drains, stops and permanently removes an original node.</summary>
 internal static class ReplaceNode
 {
     public static async Task RunAsync(Stage stage)
@@ -25,7 +25,7 @@ internal static class ReplaceNode
         await trial.FlowsAsync();
         await cluster.VotesAsync(3, stage.Cancelled);
 
-        // The new node counts for what is decided and for what is stored: the cluster does without one of the old ones.
+        // The new node must count as a voter and replica, so the cluster survives losing another original node.
         Node other = cluster.Nodes.First(node => node != leaving && node != joining);
         await other.KillAsync();
         TimeSpan flowed = await trial.FlowsAsync();
@@ -34,7 +34,7 @@ internal static class ReplaceNode
         stage.Note($"{leaving.Id} drained in {drained.TotalSeconds:0.0} s; without {other.Id} it flowed after {flowed.TotalSeconds:0.0} s");
     }
 
-    /// <summary>Asks until it is done: right after a stop the controller may not have noticed yet.</summary>
+    /// <summary>Retries an admin request until it succeeds, because the controller may not have noticed a stop yet.</summary>
     private static async Task AdministerAsync(Stage stage, Cluster cluster, Node node, HttpMethod method, string path)
     {
         RestAnswer answer = new(0, default);

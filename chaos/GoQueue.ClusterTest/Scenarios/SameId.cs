@@ -2,7 +2,7 @@ using GoQueue.Harness.Clusters;
 
 namespace GoQueue.ClusterTest.Scenarios;
 
-/// <summary>A second node under the id of one that runs: it is refused, and the first one goes on undisturbed.</summary>
+/// <summary>Starts a second node with a running node's ID. It must be rejected without disturbing the first.</summary>
 internal static class SameId
 {
     public static async Task RunAsync(Stage stage)

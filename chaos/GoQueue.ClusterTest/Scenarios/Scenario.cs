@@ -1,6 +1,6 @@
 namespace GoQueue.ClusterTest.Scenarios;
 
-/// <summary>One thing to be shown.</summary>
+/// <summary>A cluster test scenario.</summary>
 /// <param name="Name">For <c>--only</c>.</param>
 /// <param name="Title">What happens, in a few words.</param>
 /// <param name="IsShort">Part of <c>make test</c>.</param>

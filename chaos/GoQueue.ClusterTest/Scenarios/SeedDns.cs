@@ -4,8 +4,8 @@ using GoQueue.Harness.Clusters;
 namespace GoQueue.ClusterTest.Scenarios;
 
 /// <summary>
-/// Nodes that find each other by a DNS name, once by SRV records and once by addresses, with names that become known one after the other and one node whose
-/// name server is late: one cluster forms, of all of them and not before, and a node that comes afterwards joins it.
+/// Tests DNS discovery with SRV and with A records. Records appear one at a time, and one node's DNS server lags. Exactly one cluster must
+/// form, only once all nodes are known, and a later node must join it.
 /// </summary>
 internal static class SeedDns
 {
@@ -41,7 +41,7 @@ internal static class SeedDns
             return node;
         })];
 
-        // Two of three are known and there: nobody may form a cluster.
+        // With only two of three nodes in DNS, no cluster may form.
         Node[] first = nodes[..3];
         publish(names, nodes[0]);
         publish(names, nodes[1]);

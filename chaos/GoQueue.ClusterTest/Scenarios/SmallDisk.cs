@@ -18,7 +18,7 @@ internal sealed class SmallDisk : IAsyncDisposable
         return await RunAsync("mount", "-t", "tmpfs", "-o", $"size={mebibytes}m,mode=700", "goqueue-cluster-test", folder) == 0 ? new SmallDisk(folder) : null;
     }
 
-    /// <summary>Takes all the room that is left.</summary>
+    /// <summary>Fills all free disk space.</summary>
     public void Fill()
     {
         byte[] zeros = new byte[64 << 10];
@@ -36,7 +36,7 @@ internal sealed class SmallDisk : IAsyncDisposable
         }
     }
 
-    /// <summary>Gives the room back.</summary>
+    /// <summary>Frees the filled space.</summary>
     public void Free() => File.Delete(Path.Combine(Folder, Ballast));
 
     public async ValueTask DisposeAsync()

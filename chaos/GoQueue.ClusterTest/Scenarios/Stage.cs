@@ -3,7 +3,7 @@ using GoQueue.Harness.Clusters;
 
 namespace GoQueue.ClusterTest.Scenarios;
 
-/// <summary>What a scenario works with: a folder, clusters, and a place for its figures and failures.</summary>
+/// <summary>A scenario's environment: its directory, clusters, measurements and failures.</summary>
 internal sealed class Stage(TestOptions options, string folder, CancellationToken cancellationToken) : IAsyncDisposable
 {
     private readonly List<Cluster> clusters = [];
@@ -17,7 +17,7 @@ internal sealed class Stage(TestOptions options, string folder, CancellationToke
 
     public CancellationToken Cancelled => cancellationToken;
 
-    /// <summary>Why it was not run; null when it was.</summary>
+    /// <summary>Why the scenario was skipped, or null.</summary>
     public string? LeftOut { get; private set; }
 
     public IReadOnlyList<string> Figures => figures;
@@ -38,7 +38,7 @@ internal sealed class Stage(TestOptions options, string folder, CancellationToke
         return cluster;
     }
 
-    /// <summary>A cluster of three with a topic of three replicas, two of which must be in sync, and a load on it that flows.</summary>
+    /// <summary>Starts a load on a three-node cluster, using a topic with three replicas and a minimum ISR of two.</summary>
     public async Task<Trial> TrialAsync(int partitions = 3, Cluster? cluster = null, Func<LoadPlan, LoadPlan>? plan = null)
     {
         cluster ??= await ClusterAsync();
@@ -46,7 +46,7 @@ internal sealed class Stage(TestOptions options, string folder, CancellationToke
         return await Trial.StartAsync(this, cluster, plan?.Invoke(usual) ?? usual);
     }
 
-    /// <summary>A figure for the line of the scenario.</summary>
+    /// <summary>Adds a measurement to the scenario's result line.</summary>
     public void Note(string figure) => figures.Add(figure);
 
     public void Fail(string what) => failures.Add(what);
@@ -72,7 +72,7 @@ internal sealed class Stage(TestOptions options, string folder, CancellationToke
         }
     }
 
-    /// <summary>Ends all nodes. A scenario may do it itself, when it has to clear away what they stand on.</summary>
+    /// <summary>Stops all nodes. A scenario may call this early to remove their disks.</summary>
     public async ValueTask DisposeAsync()
     {
         if (!isDisposed)

@@ -4,7 +4,7 @@ using GoQueue.Harness.Clusters;
 
 namespace GoQueue.ClusterTest.Scenarios;
 
-/// <summary>At the peer port of a leader there are peers that speak garbage, a future version, too much, or nothing at all. The cluster does not notice.</summary>
+/// <summary>Sends garbage, a future version, oversized data or nothing to a leader's peer port. The cluster must be unaffected.</summary>
 internal static class Strangers
 {
     private const int IdleConnections = 100;

@@ -47,7 +47,7 @@ internal sealed class Trial : IAsyncDisposable
         return trial;
     }
 
-    /// <summary>Waits until the load flows: so many more messages are acknowledged.</summary>
+    /// <summary>Waits until the given number of additional messages has been acknowledged.</summary>
     public Task<TimeSpan> FlowsAsync(int more = 500) => load.FlowsAsync(more, RecoveryPatience, stage.Cancelled);
 
     /// <summary>Waits until every replica is in sync again.</summary>
@@ -58,8 +58,8 @@ internal sealed class Trial : IAsyncDisposable
     public Task<Node> ControllerAsync() => Cluster.ControllerAsync(stage.Cancelled);
 
     /// <summary>
-    /// Ends the load, and judges: what was acknowledged is read back by the client and from every node, the nodes stop in good order, and the replicas
-    /// on their disks are equal.
+    /// Stops the load and verifies that acknowledged messages are readable by the client and from every node, that the nodes stop cleanly,
+    /// and that the replicas on disk are identical.
     /// </summary>
     public async Task FinishAsync()
     {
@@ -73,7 +73,7 @@ internal sealed class Trial : IAsyncDisposable
             stage.Fail(weak);
         }
 
-        // The client repeats for longer than any fault here lasts.
+        // The client retries for longer than any fault lasts.
         stage.FailIf(Journal.Failures.Count > 0, $"operations failed: {string.Join("; ", Journal.FailureExamples)}");
 
         bool areRepeatsAllowed = load.Plan.Road == Road.Rest;

@@ -3,8 +3,8 @@ using GoQueue.Harness.Clusters;
 namespace GoQueue.ClusterTest.Scenarios;
 
 /// <summary>
-/// A node loses its disk and comes back under its old id, empty: another incarnation. It may not count as the old one, nothing that was acknowledged is
-/// lost, and in the end it holds everything again.
+/// Wipes a node's disk and restarts it with the same ID. It must count as a new incarnation, no acknowledged message may be lost, and it
+/// must catch up fully.
 /// </summary>
 internal static class WipedDisk
 {
@@ -19,7 +19,7 @@ internal static class WipedDisk
 
         TimeSpan votes = await trial.Cluster.VotesAsync(3, stage.Cancelled);
 
-        // The new incarnation counts: with it, the cluster does without another node.
+        // The new incarnation must count, so the cluster survives losing another node.
         Node other = trial.Cluster.Nodes.First(node => node != victim);
         await other.KillAsync();
         TimeSpan flowed = await trial.FlowsAsync();

@@ -7,7 +7,7 @@ using GoQueue.Harness.Clusters;
 
 namespace GoQueue.ClusterTest.Verification;
 
-/// <summary>Roads by which whole topics are read back.</summary>
+/// <summary>Reads whole topics back through each API.</summary>
 internal static class Readers
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
@@ -29,7 +29,7 @@ internal static class Readers
         return stored;
     }
 
-    /// <summary>The same over REST from one node, page by page.</summary>
+    /// <summary>Reads every partition from one node over REST, page by page.</summary>
     public static async Task<List<Stored>> ByRestAsync(Cluster cluster, Node node, string topic, int partitions, CancellationToken cancellationToken)
     {
         List<Stored> stored = [];
@@ -61,7 +61,7 @@ internal static class Readers
         return stored;
     }
 
-    /// <summary>What came, once it is no refusal that passes by itself.</summary>
+    /// <summary>Fetches a page, retrying transient errors.</summary>
     private static async Task<RestAnswer> PageAsync(Cluster cluster, Node node, string path, CancellationToken cancellationToken)
     {
         RestAnswer? page = null;

@@ -2,12 +2,12 @@ using GoQueue.ClusterTest.Loads;
 
 namespace GoQueue.ClusterTest.Verification;
 
-/// <summary>Shows that the verdict can fail: a sound history must pass, and each kind of damage must be seen.</summary>
+/// <summary>Tests the verifier: a valid history must pass, and each kind of corruption must be detected.</summary>
 internal static class SelfCheck
 {
     private const int Messages = 12;
 
-    /// <summary>What the verdict got wrong; empty when it is worth something.</summary>
+    /// <summary>Returns the cases that the verifier got wrong.</summary>
     public static List<string> Mistakes()
     {
         Journal journal = new(2);

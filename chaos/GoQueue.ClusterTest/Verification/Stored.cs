@@ -2,6 +2,6 @@ using GoQueue.ClusterTest.Loads;
 
 namespace GoQueue.ClusterTest.Verification;
 
-/// <summary>A message as some road brought it back.</summary>
-/// <param name="Message">Null when it is none of ours, or damaged.</param>
+/// <summary>A message that was read back.</summary>
+/// <param name="Message">Null if the body is corrupt or not a test message.</param>
 internal readonly record struct Stored(int Partition, long Offset, TestMessage? Message);

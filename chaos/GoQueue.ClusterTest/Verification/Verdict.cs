@@ -3,8 +3,8 @@ using GoQueue.ClusterTest.Loads;
 namespace GoQueue.ClusterTest.Verification;
 
 /// <summary>
-/// What was sent against what is stored. Every acknowledged message is at its acknowledged offset, once; a message that was given up is there once
-/// or not at all; nothing is stored that nobody sent; the messages of a producer stand in each partition in the order of sending.
+/// Compares sent and stored messages. An acknowledged message must be stored once, at its acknowledged offset. A failed message may be
+/// stored at most once. Every stored message must have been sent, and each partition must keep each producer's send order.
 /// </summary>
 internal static class Verdict
 {
@@ -12,7 +12,7 @@ internal static class Verdict
 
     /// <summary>The differences, at most a few examples and then their number; empty when all is well.</summary>
     /// <param name="stored">Every partition from its start, each in the order in which it was read.</param>
-    /// <param name="areRepeatsAllowed">Messages went by a road that may store one twice.</param>
+    /// <param name="areRepeatsAllowed">Whether the publishing API may store duplicates.</param>
     public static List<string> Differences(Journal journal, IReadOnlyList<Stored> stored, bool areRepeatsAllowed)
     {
         List<string> differences = [];
@@ -67,7 +67,7 @@ internal static class Verdict
         private readonly int[][] times = [.. sent.Select(producer => new int[producer.Length])];
         private readonly bool[][] inPlace = [.. sent.Select(producer => new bool[producer.Length])];
 
-        /// <summary>Answers whether it had been seen before.</summary>
+        /// <summary>Records a read of a message. Returns whether it was seen before.</summary>
         public bool See(TestMessage message, bool isInPlace)
         {
             inPlace[message.Producer][message.Sequence] |= isInPlace;

@@ -9,7 +9,7 @@ internal sealed class Cluster : IAsyncDisposable
 
     private readonly string bin;
     private readonly string folder;
-    private Node[] nodes = []; // replaced as a whole: others may be looking
+    private Node[] nodes = []; // copy-on-write for concurrent readers
 
     private Cluster(string bin, string folder, string id, bool reusesConnections)
     {
@@ -78,7 +78,7 @@ internal sealed class Cluster : IAsyncDisposable
         FormedIn = System.Diagnostics.Stopwatch.GetElapsedTime(began);
     }
 
-    /// <summary>Without nodes: a scenario makes them, and adds them.</summary>
+    /// <summary>Creates a cluster without nodes, for scenarios that add their own.</summary>
     public static Cluster Empty(string bin, string folder, string id = "", bool reusesConnections = true)
     {
         Directory.CreateDirectory(folder);
@@ -87,11 +87,11 @@ internal sealed class Cluster : IAsyncDisposable
 
     public void Add(Node node) => nodes = [.. nodes, node];
 
-    /// <summary>A node that belongs to this place but is not started; a scenario may give it other arguments.</summary>
+    /// <summary>Creates a node in this cluster's directory without starting it.</summary>
     public Node NewNode(string id, string? data = null, string? logName = null, NodePorts? ports = null) =>
         new(id, ports ?? NodePorts.Take(), bin, data ?? Path.Combine(folder, logName ?? id), Path.Combine(folder, $"{logName ?? id}.log"));
 
-    /// <summary>Starts a further node that is told of all others, and waits until it is ready.</summary>
+    /// <summary>Starts an additional node with all others as peers, and waits until it is ready.</summary>
     public async Task<Node> AddAsync(string id, CancellationToken cancellationToken)
     {
         Node node = NewNode(id);
@@ -128,7 +128,7 @@ internal sealed class Cluster : IAsyncDisposable
         return await TopicAsync(name, cancellationToken);
     }
 
-    /// <summary>What some node that serves says of the topic.</summary>
+    /// <summary>Describes a topic through any serving node.</summary>
     public async Task<TopicView> TopicAsync(string name, CancellationToken cancellationToken)
     {
         TopicView? topic = null;
@@ -148,14 +148,14 @@ internal sealed class Cluster : IAsyncDisposable
         return topic!;
     }
 
-    /// <summary>What this node says of the topic; null when it does not answer.</summary>
+    /// <summary>Describes a topic through one node. Returns null if the request fails.</summary>
     public async Task<TopicView?> TryTopicAsync(Node node, string name, CancellationToken cancellationToken)
     {
         RestAnswer answer = await Rest.SendAsync(node, HttpMethod.Get, $"/v1/topics/{name}", null, TimeSpan.FromSeconds(2), cancellationToken);
         return answer.IsOk ? TopicView.Parse(answer.Body) : null;
     }
 
-    /// <summary>Waits until every partition of the topic has a leader and all its replicas in sync, as every serving node sees it; answers how long that took.</summary>
+    /// <summary>Waits until every serving node reports a leader and a full ISR for every partition. Returns the elapsed time.</summary>
     public async Task<TimeSpan> WholeAsync(string topic, TimeSpan patience, CancellationToken cancellationToken)
     {
         TopicView? last = null;
@@ -212,7 +212,7 @@ internal sealed class Cluster : IAsyncDisposable
         return this[controller!];
     }
 
-    /// <summary>Waits until so many nodes, and no others, vote on metadata; answers how long that took.</summary>
+    /// <summary>Waits until the quorum has exactly this many voters. Returns the elapsed time.</summary>
     public async Task<TimeSpan> VotesAsync(int voters, CancellationToken cancellationToken)
     {
         RestAnswer last = new(0, default);

@@ -3,10 +3,10 @@ using System.Text.Json;
 
 namespace GoQueue.Harness.Clusters;
 
-/// <summary>The command line tool, run to its end; what it prints as JSON is the answer.</summary>
+/// <summary>Runs the goqueue CLI and returns its JSON output.</summary>
 internal static class Goqueue
 {
-    /// <exception cref="HarnessException">It ended with another code than 0.</exception>
+    /// <exception cref="HarnessException">The exit code was not 0.</exception>
     public static async Task<JsonElement> RunAsync(string bin, Cluster cluster, CancellationToken cancellationToken, params string[] arguments)
     {
         ProcessStartInfo start = new(Path.Combine(bin, "goqueue"), ["--server", cluster.Serving().Ports.GrpcEndpoint, "-o", "json", .. arguments])

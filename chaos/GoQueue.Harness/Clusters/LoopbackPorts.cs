@@ -4,8 +4,8 @@ using System.Net.Sockets;
 namespace GoQueue.Harness.Clusters;
 
 /// <summary>
-/// Ports of loopback that must be known before their process starts. They lie below the range from which the system draws the ports of outgoing connections and of
-/// listeners that ask for any: nobody takes one between the choice and the start, or while its process is down.
+/// Allocates loopback ports that must be known before a process starts. They are below the ephemeral range, so the kernel does not assign
+/// one before the start or while the process is down.
 /// </summary>
 internal static class LoopbackPorts
 {
@@ -16,7 +16,7 @@ internal static class LoopbackPorts
     private static readonly HashSet<int> Taken = [];
     private static readonly Lock Gate = new();
 
-    /// <returns>That many different ports that nobody listens on and that were not given out in this process.</returns>
+    /// <returns>Distinct free ports that this process has not allocated before.</returns>
     /// <exception cref="HarnessException">There are none.</exception>
     public static int[] Take(int count) => [.. Enumerable.Range(0, count).Select(static _ => Take())];
 

@@ -2,15 +2,16 @@ using System.Diagnostics;
 
 namespace GoQueue.Harness.Clusters;
 
-/// <summary>One node: a place, ports and a data folder that stay, and the <c>goqueue-server</c> processes that come and go on them.</summary>
-/// <param name="bin">Folder of <c>goqueue-server</c>, or the program to run in its place.</param>
+/// <summary>A node with fixed ports and data directory, and its successive <c>goqueue-server</c> processes.</summary>
+/// <param name="bin">The directory of <c>goqueue-server</c>, or a program to run instead.</param>
 internal sealed class Node(string id, NodePorts ports, string bin, string data, string logFile) : IAsyncDisposable
 {
-    /// <summary>The one setting that is taken over from outside: every test runs with either engine of the metadata quorum.</summary>
+    /// <summary>The only setting inherited from the environment, so that every test can run with either metadata engine.</summary>
     private const string EngineVariable = "GOQUEUE_METADATA_ENGINE";
 
     private const string ProcessLine = "---- process ";
-    private static readonly TimeSpan ReadyPatience = TimeSpan.FromSeconds(120); // three of them, a preloaded clock and other trials may share two cores
+    // Three nodes, a preloaded clock library and other trials may share two cores.
+    private static readonly TimeSpan ReadyPatience = TimeSpan.FromSeconds(120);
     private static readonly TimeSpan EndPatience = TimeSpan.FromSeconds(90);
 
     private readonly Lock gate = new();
@@ -24,24 +25,26 @@ internal sealed class Node(string id, NodePorts ports, string bin, string data, 
 
     public string Data => data;
 
-    /// <summary>As the other nodes are told: <c>n1=127.0.0.1:7000</c>.</summary>
+    /// <summary>The node's entry in a peer list: <c>n1=127.0.0.1:7000</c>.</summary>
     public string Peer => $"{id}={ports.PeerEndpoint}";
 
-    /// <summary>The arguments beyond those of the place; given by the cluster, changed by scenarios before a start.</summary>
+    /// <summary>
+    /// Server arguments other than ID, directory and ports. The cluster sets them, and scenarios may change them before a start.
+    /// </summary>
     public IReadOnlyList<string> Arguments { get; set; } = [];
 
-    /// <summary>The program that starts the server in some place, for example in a network of its own; the server's path and arguments follow. It must become the server.</summary>
+    /// <summary>A command prefix for the server, for example to enter a network namespace. It must exec the server.</summary>
     public IReadOnlyList<string> Through { get; init; } = [];
 
     /// <summary>Further variables of the process.</summary>
     public IReadOnlyDictionary<string, string> Variables { get; set; } = new Dictionary<string, string>();
 
-    /// <summary>Somebody else started it, and stops it: it counts as running, and no signal reaches it from here.</summary>
+    /// <summary>Whether the node is managed externally. It then counts as running and receives no signals.</summary>
     public bool IsRemote { get; init; }
 
     public bool IsRunning => IsRemote || process is { HasExited: false };
 
-    /// <summary>Of the process that runs or ran last; 0 when there was none.</summary>
+    /// <summary>The ID of the current or most recent process; 0 before the first start.</summary>
     public int ProcessId { get; private set; }
 
     public string LogFile => logFile;
@@ -51,7 +54,7 @@ internal sealed class Node(string id, NodePorts ports, string bin, string data, 
 
     public bool Serves => IsRemote || (IsRunning && !IsPaused && ready.Task.IsCompletedSuccessfully);
 
-    /// <summary>Starts the process and waits until it says that it is ready; answers how long that took.</summary>
+    /// <summary>Starts the process and waits until it is ready. Returns the elapsed time.</summary>
     public async Task<TimeSpan> StartAsync(CancellationToken cancellationToken)
     {
         Launch();
@@ -66,7 +69,7 @@ internal sealed class Node(string id, NodePorts ports, string bin, string data, 
             throw new HarnessException($"{id} runs already");
         }
 
-        Process? before = process; // given back when there is another: somebody may be looking whether it runs
+        Process? before = process; // Disposed only after its replacement, because other threads may be checking it.
         ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
         string[] place =
         [
@@ -117,10 +120,10 @@ internal sealed class Node(string id, NodePorts ports, string bin, string data, 
         begun.BeginErrorReadLine();
     }
 
-    /// <summary>How long the start took until the process said that it is ready.</summary>
+    /// <summary>Waits until the process is ready and returns its startup time.</summary>
     public Task<TimeSpan> ReadyAsync(CancellationToken cancellationToken) => ReadyAsync(ReadyPatience, cancellationToken);
 
-    /// <summary>The same with a bound of one's own.</summary>
+    /// <summary>Waits for readiness with the given timeout.</summary>
     public async Task<TimeSpan> ReadyAsync(TimeSpan patience, CancellationToken cancellationToken)
     {
         try
@@ -133,7 +136,7 @@ internal sealed class Node(string id, NodePorts ports, string bin, string data, 
         }
     }
 
-    /// <summary>Whether it became ready within <paramref name="patience"/>; a process that ends instead answers false.</summary>
+    /// <summary>Returns whether the process becomes ready within <paramref name="patience"/>; false if it exits.</summary>
     public async Task<bool> BecomesReadyAsync(TimeSpan patience, CancellationToken cancellationToken)
     {
         try
@@ -147,7 +150,7 @@ internal sealed class Node(string id, NodePorts ports, string bin, string data, 
         }
     }
 
-    /// <summary>SIGKILL: no flush, no goodbye. Returns when the process is gone.</summary>
+    /// <summary>Sends SIGKILL and waits for the process to exit.</summary>
     public async Task KillAsync()
     {
         KillNow();
@@ -171,7 +174,7 @@ internal sealed class Node(string id, NodePorts ports, string bin, string data, 
         Signal(Signals.Continue);
     }
 
-    /// <summary>SIGTERM; answers the exit code.</summary>
+    /// <summary>Sends SIGTERM and returns the exit code.</summary>
     public async Task<int> StopAsync()
     {
         Signal(Signals.Terminate);
@@ -179,7 +182,7 @@ internal sealed class Node(string id, NodePorts ports, string bin, string data, 
         return process!.ExitCode;
     }
 
-    /// <summary>Returns when the process is no more.</summary>
+    /// <summary>Waits for the process to exit.</summary>
     public async Task GoneAsync()
     {
         try
@@ -206,7 +209,7 @@ internal sealed class Node(string id, NodePorts ports, string bin, string data, 
     /// <summary>Whether any line of its log so far holds <paramref name="text"/>.</summary>
     public bool Logged(string text) => CountLogged(text) > 0;
 
-    /// <summary>How many lines of its log so far, over all its lives, hold <paramref name="text"/>.</summary>
+    /// <summary>Counts the log lines that contain <paramref name="text"/>, across all restarts.</summary>
     public int CountLogged(string text)
     {
         lock (gate)

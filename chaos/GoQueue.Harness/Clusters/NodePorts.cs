@@ -1,6 +1,6 @@
 namespace GoQueue.Harness.Clusters;
 
-/// <summary>The address and ports of one node on loopback, known before it starts so that the others can be told.</summary>
+/// <summary>A node's address and ports, chosen before it starts so that its peers can be configured.</summary>
 internal sealed record NodePorts(int Http, int Grpc, int Metrics, int Peer)
 {
     public string Host { get; init; } = "127.0.0.1";

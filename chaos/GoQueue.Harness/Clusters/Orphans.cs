@@ -1,6 +1,6 @@
 namespace GoQueue.Harness.Clusters;
 
-/// <summary>The processes that run now, so that none outlives this one, however it ends.</summary>
+/// <summary>Tracks child processes so that they can be killed when the harness exits.</summary>
 internal static class Orphans
 {
     private static readonly HashSet<int> Running = [];

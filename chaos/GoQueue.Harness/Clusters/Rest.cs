@@ -3,17 +3,17 @@ using System.Text.Json;
 
 namespace GoQueue.Harness.Clusters;
 
-/// <summary>One answer of a node over REST.</summary>
-/// <param name="Status">0 when there was no answer.</param>
+/// <summary>A node's REST response.</summary>
+/// <param name="Status">The HTTP status; 0 if there was no response.</param>
 /// <param name="Body">Undefined when there was none or it was not JSON.</param>
 internal sealed record RestAnswer(int Status, JsonElement Body)
 {
-    /// <summary>No connection came about: the node certainly heard nothing. Known of single attempts only.</summary>
+    /// <summary>Whether no connection was established, so that the node certainly received nothing. Set only for single attempts.</summary>
     public bool IsUnsent { get; init; }
 
     public bool IsOk => Status is >= 200 and < 300;
 
-    /// <summary>The stable code of a refusal; <c>NO_ANSWER</c> when there was none.</summary>
+    /// <summary>The error code, or <c>NO_ANSWER</c> if there was no response.</summary>
     public string Code => Status == 0 ? "NO_ANSWER" : Text("code") ?? $"HTTP_{Status}";
 
     public string? Text(string name) => Body.ValueKind == JsonValueKind.Object && Body.TryGetProperty(name, out JsonElement value) && value.ValueKind == JsonValueKind.String
@@ -23,7 +23,9 @@ internal sealed record RestAnswer(int Status, JsonElement Body)
     public override string ToString() => Status == 0 ? "no answer" : $"{Status} {Body}";
 }
 
-/// <summary>Plain HTTP to any node. Failures to connect are answers, not exceptions: nodes are down on purpose here.</summary>
+/// <summary>
+/// A plain HTTP client for nodes. Connection failures are returned as results and not thrown, because nodes are often down deliberately.
+/// </summary>
 /// <param name="reusesConnections">False: every request is a <see cref="SingleAttempt"/>, and <see cref="RestAnswer.IsUnsent"/> can be known.</param>
 internal sealed class Rest(bool reusesConnections) : IDisposable
 {
@@ -64,7 +66,7 @@ internal sealed class Rest(bool reusesConnections) : IDisposable
         }
     }
 
-    /// <summary>What the metrics of a node say of a family without labels; null when there was no answer, or nothing of that name in it.</summary>
+    /// <summary>Returns the value of an unlabeled metric, or null if it is missing or the node does not respond.</summary>
     public async Task<double?> MetricAsync(Node node, string name, CancellationToken cancellationToken)
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

@@ -3,8 +3,8 @@ using System.Net.Sockets;
 namespace GoQueue.Harness.Clusters;
 
 /// <summary>
-/// One request on one connection of its own. The runtime sends a request a second time when the other end closes the connection without an answer; then one attempt would be
-/// two, and a refused second one would look as if nothing had been sent. Here a second connection is refused.
+/// Sends one request on a dedicated connection and blocks any second connection. The runtime otherwise retries when the server closes
+/// without responding, and a failed reconnect would wrongly suggest that nothing was sent.
 /// </summary>
 internal sealed class SingleAttempt : IDisposable
 {
@@ -15,7 +15,7 @@ internal sealed class SingleAttempt : IDisposable
         invoker = new HttpMessageInvoker(new SocketsHttpHandler { ConnectTimeout = connectTimeout, ConnectCallback = ConnectAsync });
     }
 
-    /// <summary>A connection came about: something may have been sent.</summary>
+    /// <summary>Whether a connection was established, so that the request may have been sent.</summary>
     public bool HasConnected { get; private set; }
 
     public Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) => invoker.SendAsync(request, cancellationToken);

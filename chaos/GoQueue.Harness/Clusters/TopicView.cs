@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace GoQueue.Harness.Clusters;
 
 /// <summary>One partition as a node describes it.</summary>
-/// <param name="Leader">Null while nobody leads.</param>
+/// <param name="Leader">The leader, or null if there is none.</param>
 internal sealed record PartitionView(int Partition, string? Leader, int LeaderEpoch, IReadOnlyList<string> Replicas, IReadOnlyList<string> InSync)
 {
     public bool IsWhole => Leader is not null && Replicas.Count == InSync.Count;

@@ -5,20 +5,20 @@ using System.Security.Cryptography;
 
 namespace GoQueue.Harness.Verification;
 
-/// <summary>One record batch as it stands in a segment.</summary>
+/// <summary>A record batch in a segment file.</summary>
 /// <param name="Next">The offset after its last record.</param>
-/// <param name="Hash">Of all its bytes.</param>
-/// <param name="Checksum">As it stands in the batch, and as it is: CRC-32C of everything behind it.</param>
+/// <param name="Hash">The hash of all the batch's bytes.</param>
+/// <param name="Checksum">The stored and verified CRC-32C of everything after the checksum field.</param>
 internal readonly record struct StoredBatch(long Base, long Next, UInt128 Hash, uint Checksum);
 
-/// <summary>Reads the segments of a partition folder, by the byte table of docs/internals and nothing of the product.</summary>
+/// <summary>Reads a partition's segments from the byte layout in docs/internals, without using product code.</summary>
 internal static class BatchFile
 {
     private const int HeaderBytes = 61;
     private const int SegmentHeaderBytes = 4096;
 
     /// <summary>All batches of a partition in order, up to the end of what was written.</summary>
-    /// <exception cref="HarnessException">A batch in the middle is damaged, or a file is another partition's.</exception>
+    /// <exception cref="HarnessException">A batch is corrupt, or a file belongs to another partition.</exception>
     public static IEnumerable<StoredBatch> Read(string folder)
     {
         long expected = -1;
@@ -54,7 +54,7 @@ internal static class BatchFile
         }
     }
 
-    /// <summary>The header names the topic and the partition, as the folder does, and the base offset, as the file does.</summary>
+    /// <summary>Checks that the header's topic and partition match the folder name, and its base offset the file name.</summary>
     private static void CheckOwner(ReadOnlySpan<byte> bytes, string file)
     {
         bool isHeader = bytes.Length >= SegmentHeaderBytes && bytes[..4].SequenceEqual("GQ\u0002\u000c"u8);

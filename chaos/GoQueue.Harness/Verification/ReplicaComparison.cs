@@ -46,7 +46,7 @@ internal static class ReplicaComparison
                     continue;
                 }
 
-                // Behind the high watermark a replica may hold what was never committed; below it not one bit may differ.
+                // Above the high watermark a replica may hold uncommitted data. Below it, replicas must be identical.
                 int common = Math.Min(first.Count, batches.Count);
                 for (int i = 0; i < common && first[i].Base < highWatermarks[partition.Partition]; i++)
                 {

@@ -6,8 +6,8 @@ using GoQueue.History.Events;
 namespace GoQueue.History.Bodies;
 
 /// <summary>
-/// Bodies that say who they are and check themselves: <c>3-17 filler 9ae0d1c2</c>, in ASCII, so that they pass through any API. The last eight letters are
-/// the CRC-32C of everything before the space in front of them.
+/// Self-identifying, checksummed message bodies: <c>3-17 filler 9ae0d1c2</c>. They are ASCII, so they pass through any API. The last eight
+/// characters are the CRC-32C of everything before the last space.
 /// </summary>
 public static class MessageBody
 {
@@ -30,8 +30,8 @@ public static class MessageBody
         return body;
     }
 
-    /// <summary>Which message a body is.</summary>
-    /// <param name="damage">Null, or why it is none: its checksum is wrong (damaged), or it is right and names nobody (phantom).</param>
+    /// <summary>Extracts the message ID from a body.</summary>
+    /// <param name="damage">Null, or why the body is invalid: a wrong checksum (damaged) or no valid message ID (phantom).</param>
     public static MessageId? Parse(ReadOnlySpan<byte> body, out string? damage)
     {
         int end = body.Length - ChecksumLength - 1;
@@ -82,7 +82,7 @@ public static class MessageBody
         return sum;
     }
 
-    /// <summary>With its length in front, so that no two lists of parts have the same bytes.</summary>
+    /// <summary>Appends a length-prefixed part to the checksum, so that part boundaries are unambiguous.</summary>
     private static uint Part(uint sum, ReadOnlySpan<byte> bytes)
     {
         Span<byte> length = stackalloc byte[4];

@@ -7,7 +7,9 @@ using GoQueue.History.Checking.Transactions;
 
 namespace GoQueue.History.Checking;
 
-/// <summary>Every check, in the order they see events. The facts come first: the others read what they wrote down.</summary>
+/// <summary>
+/// Creates all checks in the order in which they receive events. Fact collection runs first, because the other checks read its results.
+/// </summary>
 internal static class AllChecks
 {
     public static Check[] Create(CheckContext context) =>

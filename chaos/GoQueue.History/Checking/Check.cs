@@ -7,22 +7,22 @@ internal abstract class Check(CheckContext context)
 {
     protected CheckContext Context { get; } = context;
 
-    /// <summary>An operation is about to be asked.</summary>
+    /// <summary>Called when an operation is invoked.</summary>
     public virtual void Invoked(HistoryEvent invocation)
     {
     }
 
-    /// <summary>Its outcome came. Operations without one are still open at the end: they count as info.</summary>
+    /// <summary>Called when an operation completes. Operations that never complete count as info (unknown outcome).</summary>
     public virtual void Completed(HistoryEvent invocation, HistoryEvent outcome)
     {
     }
 
-    /// <summary>Something was seen.</summary>
+    /// <summary>Called for an observation.</summary>
     public virtual void Observed(HistoryEvent seen)
     {
     }
 
-    /// <summary>There is no more: judge what needed all of it.</summary>
+    /// <summary>Called after the last event, for checks that need the whole history.</summary>
     public virtual void Finish()
     {
     }

@@ -34,7 +34,7 @@ internal sealed class CheckContext
 
     public LeaderTimes Leaders { get; } = new();
 
-    /// <summary>Why the verdict cannot be true.</summary>
+    /// <summary>Reasons why the verdict is at best unknown.</summary>
     public List<string> Doubts { get; } = [];
 
     /// <summary>Time of the newest event.</summary>

@@ -4,7 +4,8 @@ using GoQueue.History.Format;
 namespace GoQueue.History.Checking;
 
 /// <summary>
-/// Is this a history at all? Events in order, one open operation a process, outcomes of what was asked. What is not is left out of the judgement and told of.
+/// Checks that a history is well-formed: events are ordered, each process has one open operation, and outcomes match invocations. Invalid
+/// events are reported and excluded.
 /// </summary>
 internal sealed class EventOrder
 {
@@ -14,16 +15,16 @@ internal sealed class EventOrder
     private long lastIndex = -1;
     private long lastTime = long.MinValue;
 
-    /// <summary>The first ones.</summary>
+    /// <summary>The first problems found.</summary>
     public IReadOnlyList<HistoryProblem> Problems => problems;
 
     public long ProblemCount { get; private set; }
 
-    /// <summary>Asked and not answered, in the order they were asked.</summary>
+    /// <summary>The invocations without an outcome, in order.</summary>
     public IEnumerable<HistoryEvent> Open => open.Values.OrderBy(static invocation => invocation.Index);
 
     /// <summary>Takes the next event.</summary>
-    /// <param name="invocation">What an outcome belongs to.</param>
+    /// <param name="invocation">The matching invocation, if the event is an outcome.</param>
     /// <returns>False when it must be left out.</returns>
     public bool Accept(HistoryEvent next, out HistoryEvent? invocation)
     {

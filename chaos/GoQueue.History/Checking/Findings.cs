@@ -2,7 +2,7 @@ using GoQueue.History.Events;
 
 namespace GoQueue.History.Checking;
 
-/// <summary>Collects what the checks find, bounded: counts of everything, evidence of the first.</summary>
+/// <summary>Counts all findings and keeps evidence for the first few of each kind.</summary>
 internal sealed class Findings(int maxEvidence)
 {
     private readonly Dictionary<(string Id, AnomalyLevel Level, string? Topic), Entry> entries = [];
@@ -26,7 +26,7 @@ internal sealed class Findings(int maxEvidence)
     public void Report(string id, string text, HistoryEvent at, PartitionName? partition = null, long? offset = null, AnomalyLevel? level = null) =>
         Report(id, text, [at.Index], partition, offset, level);
 
-    /// <summary>The topic was deleted, perhaps made again: what its partitions hold proves nothing. Metadata is judged all the same.</summary>
+    /// <summary>Ignores data anomalies of a topic that was deleted and possibly re-created. Metadata anomalies still count.</summary>
     public void Forgive(string topic) => forgivenTopics.Add(topic);
 
     public bool IsForgiven(string topic) => forgivenTopics.Contains(topic);

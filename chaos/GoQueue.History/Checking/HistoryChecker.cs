@@ -5,7 +5,7 @@ using GoQueue.History.Format;
 namespace GoQueue.History.Checking;
 
 /// <summary>
-/// Judges a history: feed it the events in their order, then ask. Keeps about a hundred bytes per message, nothing per event. Not for several threads.
+/// Checks a history that is fed to it in event order. Keeps about 100 bytes per message and nothing per event. Not thread-safe.
 /// </summary>
 public sealed class HistoryChecker
 {
@@ -21,7 +21,7 @@ public sealed class HistoryChecker
         checks = AllChecks.Create(context);
     }
 
-    /// <summary>Judges a whole history.</summary>
+    /// <summary>Checks a whole history.</summary>
     public static Verdict Check(IEnumerable<HistoryEvent> events, CheckOptions options)
     {
         HistoryChecker checker = new(options);
@@ -33,7 +33,9 @@ public sealed class HistoryChecker
         return checker.Finish();
     }
 
-    /// <summary>Judges a file by the configuration in its header. What cannot be read is told of, and the verdict is unknown at best.</summary>
+    /// <summary>
+    /// Checks a file using the configuration in its header. Unreadable parts are reported and make the verdict unknown at best.
+    /// </summary>
     /// <param name="change">Changes the options made from the header; null leaves them.</param>
     public static Verdict CheckFile(string path, Func<CheckOptions, CheckOptions>? change = null)
     {
@@ -82,7 +84,7 @@ public sealed class HistoryChecker
         }
     }
 
-    /// <summary>The judgement; once.</summary>
+    /// <summary>Returns the verdict. Call only once.</summary>
     /// <param name="problems">What the reader of the file could not read.</param>
     public Verdict Finish(IReadOnlyList<HistoryProblem>? problems = null, long problemCount = 0)
     {
@@ -91,7 +93,7 @@ public sealed class HistoryChecker
             check.Finish();
         }
 
-        // What was found may come of what is missing: a message whose send is in a lost line is one that nobody sent.
+        // Missing events can cause false findings: a message whose send was lost looks like a phantom.
         bool hasHoles = (problems ?? []).Concat(order.Problems).Any(static problem => problem.IsHole) || problemCount + order.ProblemCount > 2 * HistoryReader.MaxProblems;
         List<string> reasons = [.. hasHoles ? ["events are missing or were ignored, which may explain the findings"] : Array.Empty<string>(), .. Document(problems ?? [], problemCount), .. counter.Doubts(context.Options), .. context.Faults.Doubts(context.Configuration.AreFaultsDrawn), .. context.Doubts];
         IReadOnlyList<Anomaly> anomalies = context.Findings.ToAnomalies();

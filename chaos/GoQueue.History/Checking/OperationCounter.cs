@@ -2,7 +2,7 @@ using GoQueue.History.Events;
 
 namespace GoQueue.History.Checking;
 
-/// <summary>How much happened: a run in which nothing worked proves nothing.</summary>
+/// <summary>Counts operations by outcome. A run with too few successes proves nothing.</summary>
 internal sealed class OperationCounter
 {
     private readonly long[][] counts = [.. Operations.All.Select(static _ => new long[4])];
@@ -54,7 +54,7 @@ internal sealed class OperationCounter
         }
     }
 
-    /// <summary>Clients do these now and then, some of them on purpose too late: in a short run all may be refused.</summary>
+    /// <summary>These operations are infrequent and sometimes deliberately late, so all may fail in a short run.</summary>
     private static bool IsRare(Operation operation) => operation is Operation.Nack or Operation.Reject or Operation.Extend or Operation.Heartbeat or Operation.Leave;
 
     private long Of(Operation operation, EventType type) => counts[(int)operation][(int)type];

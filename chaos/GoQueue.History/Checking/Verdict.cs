@@ -1,31 +1,33 @@
 namespace GoQueue.History.Checking;
 
-/// <summary>The judgement in one word.</summary>
+/// <summary>The overall result of a check.</summary>
 public enum Validity : byte
 {
-    /// <summary>Enough happened, and no promise was broken.</summary>
+    /// <summary>The run had enough activity and violated no guarantee.</summary>
     True,
 
-    /// <summary>A promise was broken.</summary>
+    /// <summary>A guarantee was violated.</summary>
     False,
 
-    /// <summary>Nothing wrong was found, but not enough was seen to say that nothing is. A failed run.</summary>
+    /// <summary>No violation was found, but the evidence is insufficient. This counts as a failed run.</summary>
     Unknown,
 }
 
-/// <summary>Whether finding one breaks a promise.</summary>
+/// <summary>Whether an anomaly violates a guarantee.</summary>
 public enum AnomalyLevel : byte
 {
-    /// <summary>Counted and shown; nothing that was promised.</summary>
+    /// <summary>Reported, but not a violation.</summary>
     Information,
 
-    /// <summary>A broken promise.</summary>
+    /// <summary>A violated guarantee.</summary>
     Error,
 }
 
 /// <summary>What one kind of anomaly is.</summary>
 /// <param name="Id">As in the table of the reference: L1, T4, ...</param>
-/// <param name="Level">Of most findings; some are only counted in a mode that promises less, which <paramref name="Words"/> says.</param>
+/// <param name="Level">
+/// The default level. Some findings are informational in modes with weaker guarantees, as <paramref name="Words"/> explains.
+/// </param>
 public sealed record AnomalyDefinition(string Id, string Name, AnomalyLevel Level, string Words);
 
 /// <summary>One finding, so that a person can look it up in the history.</summary>
@@ -51,7 +53,7 @@ public sealed record Anomaly
 {
     public required AnomalyDefinition Definition { get; init; }
 
-    /// <summary>Of these findings.</summary>
+    /// <summary>The level of these findings.</summary>
     public required AnomalyLevel Level { get; init; }
 
     public required long Count { get; init; }
@@ -62,10 +64,10 @@ public sealed record Anomaly
     public override string ToString() => $"{Definition.Id} {Definition.Name}: {Count}{(Level == AnomalyLevel.Error ? "" : " (for information)")}";
 }
 
-/// <summary>How often one operation ended how.</summary>
+/// <summary>The outcome counts of one kind of operation.</summary>
 public sealed record OperationCount(Events.Operation Operation, long Invoked, long Ok, long Fail, long Info);
 
-/// <summary>The judgement over a history.</summary>
+/// <summary>The result of checking a history.</summary>
 public sealed record Verdict
 {
     public required Validity Valid { get; init; }
@@ -76,16 +78,16 @@ public sealed record Verdict
     /// <summary>In the order of the catalog, errors before information of the same id.</summary>
     public required IReadOnlyList<Anomaly> Anomalies { get; init; }
 
-    /// <summary>What ran, asked operations first, in the order of the format's table.</summary>
+    /// <summary>The operation counts, in the order of the format's table: requests first, then observations.</summary>
     public required IReadOnlyList<OperationCount> Operations { get; init; }
 
-    /// <summary>Events that were judged.</summary>
+    /// <summary>The number of events checked.</summary>
     public required long Events { get; init; }
 
-    /// <summary>Operations that clients asked for: what every summary counts.</summary>
+    /// <summary>The number of operations that clients invoked, as shown in all summaries.</summary>
     public long Asked => Operations.Sum(static count => count.Invoked);
 
-    /// <summary>Findings that break a promise.</summary>
+    /// <summary>The number of findings that violate a guarantee.</summary>
     public long Broken => Errors.Sum(static anomaly => anomaly.Count);
 
     public IEnumerable<Anomaly> Errors => Anomalies.Where(static anomaly => anomaly.Level == AnomalyLevel.Error);

@@ -14,7 +14,7 @@ public sealed record ScheduleValue : OperationValue
     /// <summary>When it is due, in nanoseconds on the clock of the events.</summary>
     public required long Due { get; init; }
 
-    /// <summary>Name of the producer, where it is more than the process.</summary>
+    /// <summary>The producer name, if the producer spans several processes.</summary>
     public string? Producer { get; init; }
 
     public override string ToString() => $"{Topic}-{Partition} {Record.Message} due {Due / 1_000_000}ms";

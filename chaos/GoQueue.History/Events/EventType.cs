@@ -5,11 +5,11 @@ namespace GoQueue.History.Events;
 /// <summary>What one line says about an operation.</summary>
 public enum EventType : byte
 {
-    /// <summary>It is about to be asked for. From here on it may take effect.</summary>
+    /// <summary>The request is about to be sent and may take effect from now on.</summary>
     [JsonStringEnumMemberName("invoke")]
     Invoke,
 
-    /// <summary>The server said yes; or, without an invocation before it, an observation.</summary>
+    /// <summary>The request succeeded. Without a preceding invocation, the event is an observation.</summary>
     [JsonStringEnumMemberName("ok")]
     Ok,
 

@@ -5,13 +5,15 @@ public sealed record SubscribeValue : OperationValue
 {
     public required string Group { get; init; }
 
-    /// <summary>Given with the answer, where the product names members.</summary>
+    /// <summary>The member ID from the response, if any.</summary>
     public string? Member { get; init; }
 
     public required IReadOnlyList<string> Topics { get; init; }
 }
 
-/// <summary><c>assignment</c>: a member was told what it owns. A seen event; it resets the positions of its process.</summary>
+/// <summary>
+/// <c>assignment</c>: an observation that a member received an assignment. It resets the positions of the member's process.
+/// </summary>
 public sealed record AssignmentValue : OperationValue
 {
     public required string Group { get; init; }
@@ -20,7 +22,7 @@ public sealed record AssignmentValue : OperationValue
 
     public required string Member { get; init; }
 
-    /// <summary>With the offset to start from, where it was told.</summary>
+    /// <summary>The assigned partitions, with start offsets if they were given.</summary>
     public required IReadOnlyList<PartitionPosition> Partitions { get; init; }
 
     public override string ToString() => $"{Group} g{Generation} {Member} {Text.Positions(Partitions)}";
@@ -33,10 +35,12 @@ public sealed record MembershipValue : OperationValue
 
     public required string Member { get; init; }
 
-    /// <summary>heartbeat: the newest generation that the member was told; in the answer the one that it is told now.</summary>
+    /// <summary>heartbeat: the member's current generation in the request, and the new one in the response.</summary>
     public long? Generation { get; init; }
 
-    /// <summary>heartbeat: what the member reads; a partition that is not named any more is given back. What it is told to read is an <c>assignment</c>.</summary>
+    /// <summary>
+    /// heartbeat: the partitions that the member owns; omitting one releases it. New assignments are recorded as <c>assignment</c>.
+    /// </summary>
     public IReadOnlyList<PartitionPosition>? Owned { get; init; }
 
     public override string ToString() => $"{Group} g{Generation} {Member}";
@@ -65,7 +69,7 @@ public sealed record MemberState
     public required IReadOnlyList<PartitionPosition> Partitions { get; init; }
 }
 
-/// <summary><c>group-state</c>: members and what they own, as the coordinator tells (O6).</summary>
+/// <summary><c>group-state</c>: the members and their partitions, as reported by the coordinator (O6).</summary>
 public sealed record GroupStateValue : OperationValue
 {
     public required string Group { get; init; }

@@ -8,7 +8,7 @@ public enum FaultEdge : byte
     [JsonStringEnumMemberName("begin")]
     Begin,
 
-    /// <summary>Before its begin: it is being made from here on, and nobody knows yet since when it is there. Proving that can take seconds.</summary>
+    /// <summary>Injection has started, so the fault may be active from now on. Confirming its effect can take seconds.</summary>
     [JsonStringEnumMemberName("making")]
     Making,
 
@@ -30,12 +30,14 @@ public sealed record NemesisValue : OperationValue
     /// <summary>Nodes, links or clients it is about.</summary>
     public required IReadOnlyList<string> Targets { get; init; }
 
-    /// <summary>It was looked for and found (begin: the cut pair cannot connect; end: it can again). False makes the run unknown.</summary>
+    /// <summary>
+    /// Whether the effect was verified: for example, the nodes cannot connect (begin) or can again (end). False makes the verdict unknown.
+    /// </summary>
     public bool TookEffect { get; init; }
 
     /// <summary>
-    /// It could not be brought then: there was nothing it could happen to, or another fault stood before it. <see cref="Proof"/> says why. The run is unknown only when
-    /// the same fault never took effect in it (and not even then where faults are drawn from many, <c>areFaultsDrawn</c>, and some took effect).
+    /// Whether the fault had no target or was masked by another fault; <see cref="Proof"/> gives the reason. The verdict is unknown only if
+    /// this kind of fault never took effect. With <c>areFaultsDrawn</c>, any effective fault is enough.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsSkipped { get; init; }
@@ -56,14 +58,14 @@ public enum RunPhase : byte
     [JsonStringEnumMemberName("healed")]
     Healed,
 
-    /// <summary>The cluster says it is well again (type ok), or did not within the bound (type fail).</summary>
+    /// <summary>The cluster reported recovery (type ok), or did not recover in time (type fail).</summary>
     [JsonStringEnumMemberName("recovered")]
     Recovered,
 
     [JsonStringEnumMemberName("final-reads")]
     FinalReads,
 
-    /// <summary>Everything that was to be read at the end was. Without it the verdict is unknown.</summary>
+    /// <summary>All final reads have completed. Without this phase the verdict is unknown.</summary>
     [JsonStringEnumMemberName("done")]
     Done,
 }
@@ -76,7 +78,9 @@ public sealed record PhaseValue : OperationValue
     public override string ToString() => Phase.ToString();
 }
 
-/// <summary><c>probe</c>: after the healing, does this partition take and give messages? ok: it does; fail or info: not (yet) (L15).</summary>
+/// <summary>
+/// <c>probe</c>: tests after healing whether a partition accepts and delivers messages (L15). Only type ok means that it does.
+/// </summary>
 public sealed record ProbeValue : OperationValue
 {
     public required string Topic { get; init; }
@@ -104,7 +108,7 @@ public sealed record FinalReadValue : OperationValue
     /// <summary>First offset of the log there.</summary>
     public long Start { get; init; }
 
-    /// <summary>Behind the last offset that was read: the high watermark, in the last part.</summary>
+    /// <summary>The offset after the last one read. In the last part, this is the high watermark.</summary>
     public required long End { get; init; }
 
     /// <summary>The whole partition has been read with this.</summary>

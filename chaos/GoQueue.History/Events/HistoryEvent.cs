@@ -2,34 +2,34 @@ namespace GoQueue.History.Events;
 
 /// <summary>One line of a history.</summary>
 /// <remarks>
-/// An operation that is asked is two events of one process: <see cref="EventType.Invoke"/> before the request leaves, and one of the others after the answer
-/// came. A process has at most one operation open. After <see cref="EventType.Info"/> its number is not used again.
+/// A request is two events of one process: <see cref="EventType.Invoke"/> before it is sent, and an outcome after its response. A process
+/// has at most one open operation. After <see cref="EventType.Info"/>, its number is never reused.
 /// </remarks>
 public sealed record HistoryEvent
 {
-    /// <summary>Place in the history, from 0, without gaps.</summary>
+    /// <summary>The sequence number in the history, from 0, without gaps.</summary>
     public required long Index { get; init; }
 
     /// <summary>Nanoseconds since the start of the run, on the one monotonic clock of the harness.</summary>
     public required long Time { get; init; }
 
-    /// <summary>Who: a client from 0 on; <see cref="HistoryProcess.Harness"/> for the harness itself.</summary>
+    /// <summary>The client's process number, from 0, or <see cref="HistoryProcess.Harness"/>.</summary>
     public required int Process { get; init; }
 
     public required EventType Type { get; init; }
 
     public required Operation Operation { get; init; }
 
-    /// <summary>What was asked or answered; of the type that <see cref="Operations.ValueType"/> names.</summary>
+    /// <summary>The request or response data, of the type given by <see cref="Operations.ValueType"/>.</summary>
     public required OperationValue Value { get; init; }
 
     /// <summary>Why it failed or is unknown: the stable code of the product where there is one, else words of the client.</summary>
     public string? Error { get; init; }
 
-    /// <summary>Node that answered, or that is looked at.</summary>
+    /// <summary>The node that responded or was observed.</summary>
     public string? Node { get; init; }
 
-    /// <summary>For people: nothing is judged by it.</summary>
+    /// <summary>Free text for human readers, which the checker ignores.</summary>
     public IReadOnlyDictionary<string, string>? Extra { get; init; }
 
     /// <summary>Line in the file it was read from, from 1; 0 when it never was in a file.</summary>

@@ -15,10 +15,10 @@ public readonly record struct HistoryRecord
         Message = message;
     }
 
-    /// <summary>Where it stands; null where nobody knows (before the answer).</summary>
+    /// <summary>The offset; null if unknown, for example before the response.</summary>
     public long? Offset { get; init; }
 
-    /// <summary>Which message; null when the body is none that a client of this run makes (see <see cref="Damage"/>).</summary>
+    /// <summary>The message ID; null if the body is not a valid message of this run (see <see cref="Damage"/>).</summary>
     public MessageId? Message { get; init; }
 
     /// <summary>Its key, where the workload uses keys.</summary>
@@ -30,7 +30,7 @@ public readonly record struct HistoryRecord
     /// <summary>It has no value: the key is deleted.</summary>
     public bool IsTombstone { get; init; }
 
-    /// <summary>The input message this one was made from, in a consume-transform-produce pipeline.</summary>
+    /// <summary>The input message from which a consume-transform-produce pipeline produced this one.</summary>
     public MessageId? Source { get; init; }
 
     /// <summary>Epoch of the producer in its batch, as read.</summary>

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace GoQueue.History.Events;
 
-/// <summary>How much a producer asks for.</summary>
+/// <summary>The acknowledgement level of a send.</summary>
 public enum SendAcks : byte
 {
     [JsonStringEnumMemberName("all")]
@@ -15,7 +15,7 @@ public enum SendAcks : byte
     None,
 }
 
-/// <summary>What a reader wants to see of transactions.</summary>
+/// <summary>The isolation level of a read.</summary>
 public enum ReadIsolation : byte
 {
     [JsonStringEnumMemberName("committed")]
@@ -25,7 +25,7 @@ public enum ReadIsolation : byte
     Uncommitted,
 }
 
-/// <summary><c>send</c>: messages for one partition. The answer names the same messages with their offsets.</summary>
+/// <summary><c>send</c>: messages for one partition. The outcome repeats them with their offsets.</summary>
 public sealed record SendValue : OperationValue
 {
     public required string Topic { get; init; }
@@ -40,19 +40,19 @@ public sealed record SendValue : OperationValue
     public SendAcks Acks { get; init; }
 
     /// <summary>
-    /// Name of the producer, where it is more than the process: several processes of one pipelined producer, or one that goes on under a new number after an
-    /// unknown outcome. Its sends are in the order of their invocations.
+    /// The producer name, if the producer spans several processes: it is pipelined, or took a new number after an unknown outcome. Its
+    /// sends are ordered by invocation.
     /// </summary>
     public string? Producer { get; init; }
 
     /// <summary>Epoch the producer works under, where the workload knows it.</summary>
     public int? Epoch { get; init; }
 
-    /// <summary>The producer has an identity: every message must be there at most once.</summary>
+    /// <summary>Whether the producer is idempotent, so that each message may be stored at most once.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsIdempotent { get; init; }
 
-    /// <summary>Of all its messages, where the workload uses priorities.</summary>
+    /// <summary>The priority of all the messages, if the workload uses priorities.</summary>
     public string? Priority { get; init; }
 
     public override string ToString() => $"{Topic}-{Partition} [{Text.Few(Records)}]";
@@ -70,16 +70,16 @@ public sealed record PolledPartition
 
     public required IReadOnlyList<HistoryRecord> Records { get; init; }
 
-    /// <summary>Where the next poll goes on; null when it is behind the last record.</summary>
+    /// <summary>The offset of the next poll; null means directly after the last record.</summary>
     public long? Next { get; init; }
 
-    /// <summary>First offset of the log, as told with the answer.</summary>
+    /// <summary>The log start offset in the response.</summary>
     public long? Start { get; init; }
 
-    /// <summary>Committed end of the log, as told with the answer.</summary>
+    /// <summary>The high watermark in the response.</summary>
     public long? HighWatermark { get; init; }
 
-    /// <summary>Behind it are open transactions.</summary>
+    /// <summary>The last stable offset in the response.</summary>
     public long? LastStable { get; init; }
 }
 
@@ -91,17 +91,17 @@ public sealed record PollValue : OperationValue
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ReadIsolation Isolation { get; init; }
 
-    /// <summary>Read at a follower: it may be behind, so its watermarks are not judged.</summary>
+    /// <summary>Whether a follower served the read. It may lag, so its watermarks are not checked.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsFollower { get; init; }
 
-    /// <summary>Of a group's member whose client fetches before it is asked: what it gives may be from before a commit of others.</summary>
+    /// <summary>Whether the member's client prefetches, so that the records may predate another member's commit.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ReadsAhead { get; init; }
 
     public string? Group { get; init; }
 
-    /// <summary>Of a group's member: the generation it works under.</summary>
+    /// <summary>The group member's generation.</summary>
     public long? Generation { get; init; }
 
     public string? Member { get; init; }
@@ -125,7 +125,7 @@ public sealed record AssignValue : OperationValue
 {
     public required IReadOnlyList<PartitionPosition> Partitions { get; init; }
 
-    /// <summary>It asked for the end of the log; the answer names the offsets it got (L11).</summary>
+    /// <summary>Whether the consumer requested the end of the log. The outcome has the resolved offsets (L11).</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsFromEnd { get; init; }
 
@@ -139,7 +139,7 @@ public sealed record EndOffsetValue : OperationValue
 
     public required int Partition { get; init; }
 
-    /// <summary>Committed end: the next message will stand here or later.</summary>
+    /// <summary>The high watermark. The next message gets this offset or a higher one.</summary>
     public long? End { get; init; }
 
     public long? Start { get; init; }
@@ -160,7 +160,7 @@ public sealed record TransactionStep
     public GroupOffsetsValue? Commit { get; init; }
 }
 
-/// <summary><c>txn</c>: ok = committed, fail = aborted, info = nobody knows.</summary>
+/// <summary><c>txn</c>: ok = committed, fail = aborted, info = unknown outcome.</summary>
 public sealed record TransactionValue : OperationValue
 {
     /// <summary>Transactional id.</summary>
@@ -177,12 +177,12 @@ public sealed record TransactionValue : OperationValue
     public override string ToString() => $"{Producer}#{Epoch} {Steps.Count} steps";
 }
 
-/// <summary><c>init-producer</c>: the producer starts anew; whoever worked under an older epoch is fenced.</summary>
+/// <summary><c>init-producer</c>: reinitializes a producer and fences its older epochs.</summary>
 public sealed record ProducerValue : OperationValue
 {
     public required string Producer { get; init; }
 
-    /// <summary>Given with the answer.</summary>
+    /// <summary>The epoch from the response.</summary>
     public int? Epoch { get; init; }
 }
 

@@ -7,10 +7,10 @@ public sealed record TopicValue : OperationValue
 {
     public required string Topic { get; init; }
 
-    /// <summary>Id of this life of the topic, given with the answer to create.</summary>
+    /// <summary>The topic ID from the create response.</summary>
     public string? Id { get; init; }
 
-    /// <summary>Answer of <c>exists</c>.</summary>
+    /// <summary>The result of <c>exists</c>.</summary>
     public bool? IsThere { get; init; }
 
     /// <summary>Settings that <c>create</c> asked for, of those that <c>cas-config</c> changes.</summary>
@@ -38,24 +38,24 @@ public sealed record ConfigValue : OperationValue
 /// <summary>A topic and its id.</summary>
 public sealed record TopicEntry(string Name, string Id);
 
-/// <summary><c>topics</c>: everything one node knows of. May lag, but shows nothing that was deleted before, for ever (M6).</summary>
+/// <summary><c>topics</c>: the topics that one node lists. The list may lag, but must eventually drop deleted topics (M6).</summary>
 public sealed record TopicsValue : OperationValue
 {
     public required IReadOnlyList<TopicEntry> Topics { get; init; }
 
-    /// <summary>Asked so that it is no older than the question; the final one must be.</summary>
+    /// <summary>Whether the list is at least as recent as the request. The final list must be.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsCurrent { get; init; }
 }
 
-/// <summary><c>leader</c>: the state of a partition as the metadata of one node tells it (M1-M3).</summary>
+/// <summary><c>leader</c>: a partition's state according to one node's metadata (M1-M3).</summary>
 public sealed record LeaderValue : OperationValue
 {
     public required string Topic { get; init; }
 
     public required int Partition { get; init; }
 
-    /// <summary>Null: nobody leads.</summary>
+    /// <summary>The leader, or null if there is none.</summary>
     public string? Leader { get; init; }
 
     public required long LeaderEpoch { get; init; }
@@ -72,13 +72,13 @@ public sealed record LeaderValue : OperationValue
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsUncleanAllowed { get; init; }
 
-    /// <summary>One start of the observed process; what a node knows may be older after a restart.</summary>
+    /// <summary>Identifies the node's process. A node's metadata may be older after a restart.</summary>
     public string? Boot { get; init; }
 
     public override string ToString() => $"{Topic}-{Partition} {Leader} e{LeaderEpoch} p{PartitionEpoch} isr [{string.Join(' ', InSync)}] elr [{string.Join(' ', Eligible)}]";
 }
 
-/// <summary><c>metadata</c>: how far one node has applied the metadata, and what that made (M2, M4).</summary>
+/// <summary><c>metadata</c>: a node's applied metadata version and resulting state (M2, M4).</summary>
 public sealed record MetadataValue : OperationValue
 {
     public required long Version { get; init; }
@@ -86,7 +86,7 @@ public sealed record MetadataValue : OperationValue
     /// <summary>Digest of the applied state.</summary>
     public string? Hash { get; init; }
 
-    /// <summary>One start of the observed process.</summary>
+    /// <summary>Identifies the node's process.</summary>
     public string? Boot { get; init; }
 }
 
@@ -105,11 +105,11 @@ public enum RaftFact : byte
     [JsonStringEnumMemberName("entry")]
     Entry,
 
-    /// <summary>A configuration of voters that was decided.</summary>
+    /// <summary>A committed voter configuration.</summary>
     [JsonStringEnumMemberName("config")]
     Config,
 
-    /// <summary>A leader counted these nodes to decide an entry.</summary>
+    /// <summary>A leader counted these nodes toward committing an entry.</summary>
     [JsonStringEnumMemberName("counted")]
     Counted,
 }

@@ -43,7 +43,7 @@ public enum Operation : byte
     Phase,
     Probe,
 
-    // What was found at the end, and what was seen on the way.
+    // Final state and observations during the run.
     FinalRead,
     GroupOffsets,
     GroupState,

@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace GoQueue.History.Events;
 
-/// <summary>The closed set of operations: the name in the file, the type of the value, and whether it is asked (invoke, then an outcome) or only seen.</summary>
+/// <summary>Defines each operation's name in the file, its value type, and whether it is a request or an observation.</summary>
 public static class Operations
 {
     private static readonly Entry[] Entries =
@@ -66,7 +66,7 @@ public static class Operations
     /// <summary>Type of the value that every event of it carries.</summary>
     public static Type ValueType(this Operation operation) => Entries[(int)operation].ValueType;
 
-    /// <summary>One event tells it all, of type ok, fail or info; there is no invocation before it.</summary>
+    /// <summary>Returns whether the operation is a single event (ok, fail or info) without an invocation.</summary>
     public static bool IsObservation(this Operation operation) => Entries[(int)operation].IsObservation;
 
     /// <returns>False when no such operation exists in this version.</returns>

@@ -11,7 +11,7 @@ public sealed record Delivery
 
     public required long Offset { get; init; }
 
-    /// <summary>What the consumer must show to settle it.</summary>
+    /// <summary>The token that settles this delivery.</summary>
     public required string Receipt { get; init; }
 
     /// <summary>Which delivery of this message it is, from 1, as the server says.</summary>
@@ -23,7 +23,7 @@ public sealed record Delivery
 
     public string? Key { get; init; }
 
-    /// <summary>As the server says, where the workload looks at it.</summary>
+    /// <summary>The priority that the server reported, if the workload checks it.</summary>
     public string? Priority { get; init; }
 
     public override string ToString() => $"{Message}#{Attempt}";
@@ -56,7 +56,7 @@ public sealed record SettleValue : OperationValue
     /// <summary>New length of the lease from now on, in milliseconds (extend).</summary>
     public long? LeaseMillis { get; init; }
 
-    /// <summary>After so many milliseconds it is to be delivered again (nack); null: when the topic says.</summary>
+    /// <summary>The redelivery delay of a nack in milliseconds; null uses the topic's backoff.</summary>
     public long? DelayMillis { get; init; }
 
     public override string ToString() => $"{Topic}/{Group} [{Text.Few(Messages)}]";
@@ -93,12 +93,12 @@ public sealed record QueueStateValue : OperationValue
 
     public required IReadOnlyList<QueuedMessage> Messages { get; init; }
 
-    /// <summary>Messages that the broker still counts for the group, although nobody was given one within the bound (Q8).</summary>
+    /// <summary>The number of messages that the broker counts as lag but did not deliver within the time limit (Q8).</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long Stuck { get; init; }
 }
 
-/// <summary><c>dead-letters</c>: what was given up, at the end.</summary>
+/// <summary><c>dead-letters</c>: the messages in the dead-letter topic at the end of the run.</summary>
 public sealed record DeadLettersValue : OperationValue
 {
     public required string Topic { get; init; }

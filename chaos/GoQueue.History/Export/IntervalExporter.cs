@@ -10,10 +10,11 @@ namespace GoQueue.History.Export;
 /// checker like Porcupine takes, partitioned by <c>key</c>.
 /// </summary>
 /// <remarks>
-/// <c>{"clientId":0,"key":"topic a","call":12,"return":15,"input":{"op":"cas","expected":"absent","value":"there"},"output":{"ok":true}}</c>. Call and return
-/// are positions in the history; return is null when nobody knows: it may have happened at any time after the call, or never. Operations: <c>write</c> (value),
-/// <c>cas</c> (expected, value; output ok false when it found another value), <c>read</c> (output value). A setting is a register over all lives of its topic: each
-/// creation writes its first value and each deletion <c>absent</c>.
+/// <c>{"clientId":0,"key":"topic
+/// a","call":12,"return":15,"input":{"op":"cas","expected":"absent","value":"there"},"output":{"ok":true}}</c>. Call and return are event
+/// indexes. A null return means an unknown outcome: the operation may take effect at any time after the call, or never. Operations:
+/// <c>write</c> (value), <c>cas</c> (expected, value; output ok is false on a mismatch), <c>read</c> (output value). A setting remains one
+/// register when its topic is re-created: each creation writes its initial value and each deletion writes <c>absent</c>.
 /// </remarks>
 public static class IntervalExporter
 {
@@ -21,7 +22,7 @@ public static class IntervalExporter
     public static long Export(IEnumerable<HistoryEvent> events, TextWriter writer)
     {
         Dictionary<int, HistoryEvent> open = [];
-        List<TopicOperation> topics = []; // what a setting begins with may show later
+        List<TopicOperation> topics = []; // buffered, because a setting's initial value may appear only later
         long count = 0;
         foreach (HistoryEvent next in events)
         {

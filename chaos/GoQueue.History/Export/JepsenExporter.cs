@@ -5,13 +5,13 @@ using GoQueue.History.Events;
 namespace GoQueue.History.Export;
 
 /// <summary>
-/// Writes the log and transaction part of a history as EDN, one operation a line, in the shape that the documentation of the public namespace
-/// <c>jepsen.tests.kafka</c> describes, so that checkers nobody here wrote can judge the run.
+/// Exports log and transaction operations as EDN, one per line, for third-party checkers. The format follows the documentation of the
+/// public namespace <c>jepsen.tests.kafka</c>.
 /// </summary>
 /// <remarks>
-/// Topic-partitions become integer keys and messages integer values; comment lines in front say which. Where a poll names an offset that is not where its process
-/// stood, assigns are put in front, for these histories know no other seek; and where a member of a group is told what it reads. The final reads of each replica
-/// become polls of a process of their own. Operations on queues, delays and metadata have no place there and are left out.
+/// Partitions become integer keys and messages become integer values, as explained in comment lines. The format has no seek, so an assign
+/// is inserted before a poll that changes position, and for each group assignment. Each replica's final reads become polls of a separate
+/// process. Queue, delay and metadata operations cannot be represented and are omitted.
 /// </remarks>
 public sealed class JepsenExporter
 {
@@ -108,7 +108,7 @@ public sealed class JepsenExporter
         Write(next, "poll", next.Type == EventType.Ok ? Vector([PollStep(poll)]) : "[[:poll]]");
     }
 
-    /// <summary>Who keeps a partition is expected to go on where it was, so everything is given back first.</summary>
+    /// <summary>Unassigns everything first, because the checker expects a consumer that keeps a partition to keep its position.</summary>
     private void Assign(HistoryEvent at, IReadOnlyList<int> assigned, string extra)
     {
         foreach (string value in (string[])["[]", Vector(assigned.Select(static key => Number(key)))])
@@ -144,7 +144,7 @@ public sealed class JepsenExporter
         return send.Records.Select(record => type == EventType.Ok && record.Offset is { } offset ? $"[:send {key} [{Number(offset)} {Value(record)}]]" : $"[:send {key} {Value(record)}]");
     }
 
-    /// <summary>A partition has one place in the answer, however many batches it came in.</summary>
+    /// <summary>Formats a poll with one entry per partition, merging its batches.</summary>
     private string PollStep(PollValue poll)
     {
         IEnumerable<IGrouping<int, PolledPartition>> byKey = poll.Partitions.Where(static partition => partition.Records.Count > 0).GroupBy(partition => Key(partition.Topic, partition.Partition));
@@ -157,7 +157,7 @@ public sealed class JepsenExporter
     {
         if (record.Message is not { } id || record.Damage is not null)
         {
-            return "-1"; // nobody sent it
+            return "-1"; // a value that was never sent
         }
 
         if (!values.TryGetValue(id, out long value))

@@ -4,8 +4,9 @@ using GoQueue.History.Linearizability;
 namespace GoQueue.History.Export;
 
 /// <summary>
-/// The operations on one topic as those on plain registers, which is all that other checkers know: one for the topic, and one for each of its settings over all of its lives. What a setting begins
-/// with is in the creation, or shows in what was found and never set. Where that leaves several values, the setting is left out.
+/// Converts a topic's operations to plain register operations for third-party checkers: one register for existence and one per setting,
+/// across re-creations. A setting's initial value comes from the create request, or is the value that was read but never written. If that
+/// is ambiguous, the setting is omitted.
 /// </summary>
 internal static class TopicRegisters
 {
@@ -30,7 +31,7 @@ internal static class TopicRegisters
         }
     }
 
-    /// <summary>What each setting begins with where the creation does not say it.</summary>
+    /// <summary>Infers the initial values that create requests do not specify.</summary>
     private static Dictionary<string, string> FirstValues(IReadOnlyList<TopicOperation> operations)
     {
         Dictionary<string, string> first = new(StringComparer.Ordinal);
@@ -77,7 +78,8 @@ internal static class TopicRegisters
             TopicAction.FindAbsent when hasLives => (RegisterAction.Read, Absent, null),
             TopicAction.Set => (operation.Expected is null ? RegisterAction.Write : RegisterAction.CompareAndSet, operation.Value, operation.Expected),
             TopicAction.Read => (RegisterAction.Read, operation.Value, null),
-            TopicAction.FindOther when !hasLives || operation.Expected != first => (RegisterAction.FindOther, null, operation.Expected), // each life begins with the same value: it may have been another one's
+            // A re-created topic has the same initial value, so this failure may have been a version mismatch only.
+            TopicAction.FindOther when !hasLives || operation.Expected != first => (RegisterAction.FindOther, null, operation.Expected),
             _ => null,
         };
         Add(registers, $"config {operation.Topic}.{key}", operation, does);

@@ -1,6 +1,6 @@
 namespace GoQueue.History.Format;
 
-/// <summary>Lines of a stream, none kept that is longer than the bound.</summary>
+/// <summary>Reads lines from a stream and discards those above a length limit.</summary>
 internal sealed class BoundedLines(Stream stream, int maxBytes) : IDisposable
 {
     private byte[] buffer = new byte[1 << 16];
@@ -11,7 +11,7 @@ internal sealed class BoundedLines(Stream stream, int maxBytes) : IDisposable
 
     public int MaxBytes { get; } = maxBytes;
 
-    /// <summary>Of the current line, from 1.</summary>
+    /// <summary>The current line number, from 1.</summary>
     public long Number { get; private set; }
 
     /// <summary>The line had more bytes than the bound; they were passed over.</summary>

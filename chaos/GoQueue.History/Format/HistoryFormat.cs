@@ -6,13 +6,13 @@ using GoQueue.History.Events;
 
 namespace GoQueue.History.Format;
 
-/// <summary>One event to one line and back; docs/internals/history.md is its table.</summary>
+/// <summary>Converts events to and from JSON lines, as specified in docs/internals/history.md.</summary>
 public static class HistoryFormat
 {
-    /// <summary>What the first line calls itself.</summary>
+    /// <summary>The format name in the header line.</summary>
     public const string Name = "goqueue-history";
 
-    /// <summary>Raised when an old reader would misjudge a new file. New optional members do not raise it.</summary>
+    /// <summary>Incremented when an old reader would misinterpret a new file. New optional members do not change it.</summary>
     public const int Version = 1;
 
     /// <summary>Longest line in bytes, the line feed not counted. Writers split final reads below it.</summary>
@@ -155,7 +155,7 @@ public static class HistoryFormat
         else
         {
             reader.Read();
-            reader.Skip(); // of a later version
+            reader.Skip(); // unknown member from a later version
         }
     }
 

@@ -21,7 +21,7 @@ internal sealed record EndLine
     public required long Events { get; init; }
 }
 
-/// <summary>Every shape that the file knows, compiled, so that a million lines are read in seconds.</summary>
+/// <summary>Source-generated serializers for all line types, so that a million lines parse in seconds.</summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,

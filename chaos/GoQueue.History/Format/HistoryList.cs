@@ -10,7 +10,7 @@ public sealed class HistoryList(Func<long> nanos) : IHistoryRecorder
     private readonly List<HistoryEvent> events = [];
     private int processes;
 
-    /// <summary>Not to be read while somebody still records.</summary>
+    /// <summary>The recorded events. Do not read them while recording is in progress.</summary>
     public IReadOnlyList<HistoryEvent> Events => events;
 
     public HistoryEvent Record(int process, EventType type, Operation operation, OperationValue value, string? error = null, string? node = null, IReadOnlyDictionary<string, string>? extra = null)

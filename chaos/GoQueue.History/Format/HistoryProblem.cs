@@ -3,7 +3,7 @@ namespace GoQueue.History.Format;
 /// <summary>What is wrong with a history as a document, whatever the product did.</summary>
 public enum ProblemKind : byte
 {
-    /// <summary>The first line is none of ours; nothing can be judged.</summary>
+    /// <summary>The header is not recognized, so nothing can be checked.</summary>
     NoHistory,
 
     /// <summary>There is no last line: the harness was killed, or the end was cut off.</summary>
@@ -12,7 +12,7 @@ public enum ProblemKind : byte
     /// <summary>The last line ends in its middle.</summary>
     TornEnd,
 
-    /// <summary>A line is no event: torn, or two writers at once.</summary>
+    /// <summary>A line is not a valid event, for example after a torn or interleaved write.</summary>
     BrokenLine,
 
     /// <summary>A line is longer than allowed.</summary>
@@ -33,16 +33,16 @@ public enum ProblemKind : byte
     /// <summary>Time goes back.</summary>
     TimeGoesBack,
 
-    /// <summary>An outcome of an operation that was not asked.</summary>
+    /// <summary>An outcome has no invocation.</summary>
     OutcomeWithoutInvocation,
 
-    /// <summary>A process asks again while an operation is open.</summary>
+    /// <summary>A process invokes an operation while another is open.</summary>
     TwoOpen,
 
     /// <summary>A process number is used after an unknown outcome.</summary>
     ProcessNotRetired,
 
-    /// <summary>Lines behind the last one, or a count in it that is wrong.</summary>
+    /// <summary>Lines follow the end line, or its event count is wrong.</summary>
     WrongEnd,
 }
 
@@ -50,7 +50,9 @@ public enum ProblemKind : byte
 /// <param name="Line">Line in the file, from 1; 0 when the history was never in a file.</param>
 public sealed record HistoryProblem(ProblemKind Kind, long Line, string Message)
 {
-    /// <summary>An event in the middle is missing or is left out of the judgement. Not so when the end is cut off: what stands before it is whole.</summary>
+    /// <summary>
+    /// Whether an event in the middle is missing or excluded. A truncated end is not a hole, because the prefix is complete.
+    /// </summary>
     public bool IsHole => Kind is not (ProblemKind.NoHistory or ProblemKind.CutOff or ProblemKind.TornEnd or ProblemKind.WrongEnd or ProblemKind.DuplicateIndex);
 
     public override string ToString() => Line > 0 ? $"line {Line}: {Message}" : Message;

@@ -4,12 +4,12 @@ using GoQueue.History.Events;
 namespace GoQueue.History.Format;
 
 /// <summary>
-/// Reads a history line by line: a file of any length in the memory of its longest line. What cannot be read is skipped and told of in
-/// <see cref="Problems"/>; any problem makes the verdict unknown at best.
+/// Streams a history of any length, using memory only for its longest line. Unreadable lines are skipped and listed in
+/// <see cref="Problems"/>. Any problem makes the verdict unknown at best.
 /// </summary>
 public sealed class HistoryReader : IDisposable
 {
-    /// <summary>Problems kept; of the rest only <see cref="ProblemCount"/> tells.</summary>
+    /// <summary>The maximum number of problems kept. <see cref="ProblemCount"/> counts all of them.</summary>
     public const int MaxProblems = 50;
 
     private readonly BoundedLines lines;
@@ -22,7 +22,7 @@ public sealed class HistoryReader : IDisposable
         Run = ReadHeader();
     }
 
-    /// <summary>The first line; null when it is none of ours: then there are no events.</summary>
+    /// <summary>The run from the header; null if the header is invalid, in which case there are no events.</summary>
     public RunDescription? Run { get; }
 
     /// <summary>The last line was there and right. Known when all events have been read.</summary>
@@ -39,7 +39,7 @@ public sealed class HistoryReader : IDisposable
     /// <param name="stream">Owned by the reader from here on.</param>
     public static HistoryReader Open(Stream stream, int maxLineBytes = HistoryFormat.MaxLineBytes) => new(stream, maxLineBytes);
 
-    /// <summary>The events, once. Their order and pairing is the checker's business.</summary>
+    /// <summary>Enumerates the events. Call only once. The checker validates their order and pairing.</summary>
     public IEnumerable<HistoryEvent> Events()
     {
         if (wasRead)

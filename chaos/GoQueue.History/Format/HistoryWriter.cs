@@ -6,8 +6,8 @@ using GoQueue.History.Events;
 namespace GoQueue.History.Format;
 
 /// <summary>
-/// Writes a history to a stream, one line per event, each handed to the operating system before <see cref="Record"/> returns: what a killed harness
-/// recorded is there. Threads take turns, so indexes follow the lines and no line is torn by another.
+/// Writes a history with one line per event. Each line reaches the operating system before <see cref="Record"/> returns, so it survives a
+/// killed harness. Writes are serialized, so lines are in index order and never interleaved.
 /// </summary>
 public sealed class HistoryWriter : IHistoryRecorder, IDisposable
 {
@@ -51,7 +51,7 @@ public sealed class HistoryWriter : IHistoryRecorder, IDisposable
     public HistoryEvent Record(int process, EventType type, Operation operation, OperationValue value, string? error = null, string? node = null, IReadOnlyDictionary<string, string>? extra = null)
     {
         HistoryEvent content = new() { Index = 0, Time = 0, Process = process, Type = type, Operation = operation, Value = value, Error = error, Node = node, Extra = extra };
-        ReadOnlyMemory<byte> body = HistoryFormat.SerializeValue(content); // outside the turn: it is the long part
+        ReadOnlyMemory<byte> body = HistoryFormat.SerializeValue(content); // the slow part, so outside the lock
         lock (guard)
         {
             ObjectDisposedException.ThrowIf(isComplete, this);

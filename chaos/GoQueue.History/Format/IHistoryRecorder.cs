@@ -2,17 +2,17 @@ using GoQueue.History.Events;
 
 namespace GoQueue.History.Format;
 
-/// <summary>Takes events as they happen. Safe from many threads; the order of the calls is the order of the history.</summary>
+/// <summary>Records events in the order of the calls. Thread-safe.</summary>
 public interface IHistoryRecorder
 {
     /// <summary>
-    /// Writes one event and returns it with its index and time. Call it before the request leaves (invoke) and after the answer came (the others): then an
-    /// operation lies, for certain, between its two events.
+    /// Records an event and returns it with its index and time. Record an invocation before sending the request and an outcome after the
+    /// response, so that the two events enclose the operation.
     /// </summary>
     /// <exception cref="ArgumentException">The value is not of the operation's type, or the line would be too long.</exception>
     HistoryEvent Record(int process, EventType type, Operation operation, OperationValue value, string? error = null, string? node = null, IReadOnlyDictionary<string, string>? extra = null);
 
-    /// <summary>A process number that nobody had yet: for a new client, and for one whose operation ended as info.</summary>
+    /// <summary>Returns an unused process number, for a new client or after an unknown outcome.</summary>
     int NewProcess();
 }
 

@@ -8,7 +8,7 @@ public sealed record RunDescription
     /// <summary>Name of the run, unique enough for a folder.</summary>
     public required string Id { get; init; }
 
-    /// <summary>Repeats the schedule of faults and the choices of the workload.</summary>
+    /// <summary>The seed that reproduces the fault schedule and the workload's choices.</summary>
     public required long Seed { get; init; }
 
     public required string ProductVersion { get; init; }
@@ -21,7 +21,7 @@ public sealed record RunDescription
     public required RunConfiguration Configuration { get; init; }
 }
 
-/// <summary>What the run was configured for: the checker judges by it.</summary>
+/// <summary>The run's configuration, which determines the guarantees to check.</summary>
 public sealed record RunConfiguration
 {
     public required IReadOnlyList<TopicConfiguration> Topics { get; init; }
@@ -37,54 +37,63 @@ public sealed record RunConfiguration
     /// <summary>How long a partition of a group may be without an owner (O6).</summary>
     public long RebalanceBoundMillis { get; init; } = 30_000;
 
-    /// <summary>A member that was heard of in this time is certainly in its group; 0: not known (O3).</summary>
+    /// <summary>A member with a heartbeat within this time is certainly still in its group; 0 if unknown (O3).</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long SessionMillis { get; init; }
 
-    /// <summary>Longest life of a transaction (T10).</summary>
+    /// <summary>The maximum duration of a transaction (T10).</summary>
     public long TransactionTimeoutMillis { get; init; } = 60_000;
 
     /// <summary>How far the clocks of brokers and harness may differ (D1, Q3, Q4).</summary>
     public long ClockBoundMillis { get; init; } = 500;
 
-    /// <summary>How late a due message may be in a cluster that is well (D5).</summary>
+    /// <summary>The maximum lateness of a delayed message in a healthy cluster (D5).</summary>
     public long LateBoundMillis { get; init; } = 5_000;
 
     /// <summary>Scheduled messages are delivered once: D3 is an error.</summary>
     public bool IsDelayExactlyOnce { get; init; } = true;
 
     /// <summary>
-    /// Leases and counts of deliveries outlive a change of the partition's leader. When not, a second lease or a lower count after one is only counted (Q3, Q5, Q6).
+    /// Whether leases and delivery counts survive a leader change. If not, a second lease or a lower count after such a change is
+    /// informational (Q3, Q5, Q6).
     /// </summary>
     public bool DoLeasesSurviveFaults { get; init; } = true;
 
-    /// <summary>How late a new leader may be seen by whoever watches the nodes (Q3, Q5, Q6).</summary>
+    /// <summary>The maximum delay before the harness observes a new leader (Q3, Q5, Q6).</summary>
     public long ObservationBoundMillis { get; init; } = 10_000;
 
-    /// <summary>How long a priority may get nothing while others of its partition are delivered (Q10): the guard of the broker is 30 s, and several priorities may be due at once.</summary>
+    /// <summary>
+    /// How long a priority may starve while others in its partition are delivered (Q10). The broker's starvation limit is 30 s, and several
+    /// priorities may reach it together.
+    /// </summary>
     public long StarvationBoundMillis { get; init; } = 45_000;
 
     /// <summary>A message becomes a dead letter once, or is acknowledged: anything else is an error (Q5).</summary>
     public bool AreDeadLettersExactlyOnce { get; init; } = true;
 
-    /// <summary>Each fault is drawn from many: one that never found anything to happen to is told of, and does not make the run unknown.</summary>
+    /// <summary>
+    /// Whether faults are chosen at random. A fault that never had a target is then reported without making the verdict unknown.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool AreFaultsDrawn { get; init; }
 
-    /// <summary>Readers that follow the partitions must have read so much of what was acknowledged, or the run is unknown; 0: they need not keep up.</summary>
+    /// <summary>
+    /// The percentage of acknowledged messages that tailing consumers must have read; otherwise the verdict is unknown. 0 disables the
+    /// check.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int LeastReadPercent { get; init; }
 
     public IReadOnlyList<PipelineConfiguration> Pipelines { get; init; } = [];
 
-    /// <summary>Anything else worth telling, for people.</summary>
+    /// <summary>Additional information for human readers.</summary>
     public IReadOnlyDictionary<string, string>? Other { get; init; }
 }
 
-/// <summary>How a topic deletes.</summary>
+/// <summary>The cleanup policy of a topic.</summary>
 public enum TopicCleanup : byte
 {
-    /// <summary>Nothing goes before the retention says so; without one, nothing at all.</summary>
+    /// <summary>Messages are removed only by retention, if it is configured.</summary>
     [JsonStringEnumMemberName("delete")]
     Delete,
 
@@ -106,7 +115,7 @@ public sealed record TopicConfiguration
 
     public TopicCleanup Cleanup { get; init; }
 
-    /// <summary>Null: for ever.</summary>
+    /// <summary>The retention time; null means unlimited.</summary>
     public long? RetentionMillis { get; init; }
 
     /// <summary>Used as a queue by these groups.</summary>
@@ -115,7 +124,7 @@ public sealed record TopicConfiguration
     /// <summary>Messages of one key are delivered in order by queues (Q7).</summary>
     public bool HasOrderedKeys { get; init; }
 
-    /// <summary>Its queues deliver by priority, and their consumers take turns: what passes a message over can be counted (Q9, Q10).</summary>
+    /// <summary>Whether queues deliver by priority to consumers that take turns, so that overtaking can be counted (Q9, Q10).</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasPriorities { get; init; }
 

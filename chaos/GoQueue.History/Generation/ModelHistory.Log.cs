@@ -188,7 +188,7 @@ public sealed partial class ModelHistory
 
         public long End => entries.Count;
 
-        /// <returns>The offset; of an aborted one too, though nobody will see it.</returns>
+        /// <returns>The offset. Aborted messages also use one, although they are never visible.</returns>
         public long Append(MessageId id, bool isAborted = false)
         {
             entries.Add(isAborted ? null : id);

@@ -4,8 +4,9 @@ using GoQueue.History.Format;
 namespace GoQueue.History.Generation;
 
 /// <summary>
-/// Histories of a broker that does everything right: operations overlap, each takes effect at one moment between its call and its answer, and of some nobody knows
-/// whether they did; they may still do so later. What the checker says of them is: nothing. And what it must say when one thing is changed is known.
+/// Generates histories of a correct broker. Operations overlap, and each takes effect atomically between its call and its response. Some
+/// have unknown outcomes and may take effect later. The checker must find no anomaly in these histories, and known anomalies in their
+/// mutations.
 /// </summary>
 public sealed partial class ModelHistory
 {
@@ -26,7 +27,7 @@ public sealed partial class ModelHistory
         log = [.. Enumerable.Range(0, options.Partitions).Select(static _ => new ModelPartition())];
     }
 
-    /// <summary>What such a history is judged by.</summary>
+    /// <summary>Returns the configuration with which to check a generated history.</summary>
     public static RunConfiguration Configuration(ModelOptions options) => new()
     {
         Nodes = 3,
@@ -71,11 +72,11 @@ public sealed partial class ModelHistory
             Step();
         }
 
-        pending.Clear(); // what nobody knew of and did not happen until now never will
+        pending.Clear(); // remaining operations with unknown outcomes never take effect
         Final();
     }
 
-    /// <summary>Somebody asks, something takes effect, or an answer arrives.</summary>
+    /// <summary>Performs one random step: an invocation, an effect or a response.</summary>
     private void Step()
     {
         int choice = random.Next(3);
@@ -132,12 +133,12 @@ public sealed partial class ModelHistory
         {
             recorder.Fail(operation.Process, operation.Operation, operation.Asked, "OVERLOADED");
             operation.Result = (EventType.Fail, operation.Asked, null);
-            operation.HasHappened = true; // so: it never will
+            operation.HasHappened = true; // prevents the operation from taking effect later
             idle.Add(operation.Process);
         }
         else
         {
-            return; // the answer is not there yet
+            return; // no response yet
         }
 
         operation.IsAnswered = true;

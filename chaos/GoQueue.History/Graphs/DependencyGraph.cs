@@ -6,13 +6,13 @@ internal enum EdgeKinds : byte
 {
     None = 0,
 
-    /// <summary>Its message stands before the other's in a partition.</summary>
+    /// <summary>The source's message precedes the target's in a partition.</summary>
     WriteWrite = 1,
 
-    /// <summary>The other read its message.</summary>
+    /// <summary>The target read the source's message.</summary>
     WriteRead = 2,
 
-    /// <summary>It had ended before the other began.</summary>
+    /// <summary>The source ended before the target began.</summary>
     Time = 4,
 }
 
@@ -53,8 +53,8 @@ internal sealed class DependencyGraph
     public int Nodes { get; }
 
     /// <summary>
-    /// Sets of nodes that reach each other over edges of these kinds, of two nodes or more, each ascending (Tarjan's algorithm, with a stack of its own: a
-    /// chain of a million transactions must not end the program).
+    /// Returns the strongly connected components of two or more nodes over the given edge kinds, each sorted. Uses Tarjan's algorithm with
+    /// an explicit stack, so that a chain of a million transactions cannot overflow the call stack.
     /// </summary>
     public IReadOnlyList<int[]> Components(EdgeKinds allowed)
     {
@@ -139,7 +139,7 @@ internal sealed class DependencyGraph
         }
     }
 
-    /// <summary>Edges of these kinds with both ends in the component.</summary>
+    /// <summary>Returns whether the component contains an edge of these kinds.</summary>
     public bool HasInside(int[] component, EdgeKinds kind)
     {
         HashSet<int> inside = [.. component];

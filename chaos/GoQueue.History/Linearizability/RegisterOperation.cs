@@ -12,28 +12,34 @@ public enum RegisterAction : byte
     /// <summary>Finds <see cref="RegisterOperation.Expected"/> and sets <see cref="RegisterOperation.Value"/>.</summary>
     CompareAndSet,
 
-    /// <summary>Finds anything but <see cref="RegisterOperation.Expected"/>: a refused compare-and-set.</summary>
+    /// <summary>Finds anything but <see cref="RegisterOperation.Expected"/>: a failed compare-and-set.</summary>
     FindOther,
 
-    /// <summary>Finds anything but <see cref="RegisterOperation.Expected"/> and sets <see cref="RegisterOperation.Value"/>: what needs an object that is there.</summary>
+    /// <summary>
+    /// Finds anything but <see cref="RegisterOperation.Expected"/> and sets <see cref="RegisterOperation.Value"/>. Models operations that
+    /// require an existing object.
+    /// </summary>
     Replace,
 }
 
 /// <summary>One operation on one register: it took effect at one moment between its call and its return.</summary>
 /// <param name="Call">Position of the invocation in the history.</param>
-/// <param name="Return">Position of the answer; <see cref="Never"/> when nobody knows: then it may take effect at any time after the call, or never.</param>
+/// <param name="Return">
+/// The index of the outcome, or <see cref="Never"/> if it is unknown. The operation may then take effect at any time after the call, or
+/// never.
+/// </param>
 public readonly record struct RegisterOperation(RegisterAction Action, long Value, long Expected, long Call, long Return)
 {
-    /// <summary>As <see cref="Return"/>: there was no answer.</summary>
+    /// <summary>The <see cref="Return"/> value of an operation without a response.</summary>
     public const long Never = long.MaxValue;
 
-    /// <summary>The value of a register that nobody knows the value of yet: the first operation finds what it likes.</summary>
+    /// <summary>An unknown register value, which matches whatever the first operation observes.</summary>
     public const long Unknown = long.MinValue;
 
     /// <summary>The value of an object that is not there.</summary>
     public const long Absent = long.MinValue + 1;
 
-    /// <summary>The value of an object that is there, and nobody knows with what: the first operation finds what it likes but <see cref="Absent"/>.</summary>
+    /// <summary>The unknown value of an existing object, which matches anything except <see cref="Absent"/>.</summary>
     public const long Present = long.MinValue + 2;
 
     /// <summary>It did take effect.</summary>

@@ -1,6 +1,6 @@
 namespace GoQueue.History.Linearizability;
 
-/// <summary>Whether there is an order.</summary>
+/// <summary>The outcome of a linearizability search.</summary>
 public enum SearchOutcome : byte
 {
     Linearizable,
@@ -16,10 +16,9 @@ public enum SearchOutcome : byte
 public sealed record SearchResult(SearchOutcome Outcome, int At, IReadOnlyList<long> Before);
 
 /// <summary>
-/// Is there one order of the operations on one register, each between its call and its return, in which every one finds what it found? The search of Wing and
-/// Gong, as Lowe runs it: through the calls and returns in their order, keeping every state the register may be in together with the open operations that have
-/// taken effect in it. An operation takes effect only when one must: at a return, by itself or to let the returning one happen. Equal configurations are kept
-/// once, so the cost follows the concurrency, not the length.
+/// Checks one register for linearizability with Lowe's variant of the Wing and Gong algorithm. It processes calls and returns in order and
+/// tracks every possible configuration: a register state plus the open operations already applied. Operations are applied only when a
+/// return requires it. Equal configurations are merged, so the cost depends on concurrency, not history length.
 /// </summary>
 public static class RegisterSearch
 {
@@ -49,9 +48,9 @@ public static class RegisterSearch
     }
 
     /// <summary>
-    /// What operations need to find decides how much those of unknown outcome matter. One whose value nobody finds is left out: in an order with it nothing can stand between it and the next
-    /// change, so the order without it is as good; unless something there must not find what was there before. Of those that stay for that reason the value is the same to all: then they are
-    /// interchangeable, and a dozen of them are not 2^12 states.
+    /// Simplifies operations with unknown outcomes. A write whose value is never observed is dropped, because any valid order remains valid
+    /// without it. The exception is a write that may explain a failed comparison. Such writes all get one placeholder value, which makes
+    /// them interchangeable, so a dozen do not produce 2^12 states.
     /// </summary>
     private sealed class Needs
     {

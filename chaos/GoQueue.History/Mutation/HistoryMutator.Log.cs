@@ -166,7 +166,7 @@ public static partial class HistoryMutator
             return null;
         }
 
-        // Not behind a later transaction of the producer: that would be its contamination (T7), and is as wrong.
+        // After a later transaction of the same producer, the checker may report this as contamination (T7), which is equally an error.
         work.AppendToFinals(send.Topic, send.Partition!.Value, send.Records[0]);
         return work.Done(MutationKind.UnAbort, $"event {aborted.Index}: {send.Records[0].Message} of an aborted transaction is visible", "T2", "T7");
     }

@@ -86,7 +86,7 @@ public static partial class HistoryMutator
         return work.Done(MutationKind.DeliverAfterAck, $"event {picked.Index}: {acked} is redelivered after its ack", "Q2");
     }
 
-    /// <summary>Of a delivery with another before it that was answered before this one was asked for.</summary>
+    /// <summary>Changes a redelivery whose first delivery completed before this receive was invoked.</summary>
     private static Mutation? ChangeDelivery(Work work, MutationKind kind, Func<Delivery, Delivery> change, string expected)
     {
         List<(HistoryEvent Receive, Delivery Delivery)> candidates = [];

@@ -5,14 +5,14 @@ namespace GoQueue.History.Mutation;
 
 /// <summary>A history with one thing changed.</summary>
 /// <param name="Kind">What was changed.</param>
-/// <param name="Words">Where, for people.</param>
+/// <param name="Words">A human-readable description of the change.</param>
 /// <param name="Expected">Ids of anomalies of which the checker must report at least one as an error.</param>
 /// <param name="Events">The whole history, changed.</param>
 public sealed record Mutation(MutationKind Kind, string Words, IReadOnlyList<string> Expected, IReadOnlyList<HistoryEvent> Events);
 
 /// <summary>
-/// Breaks valid histories, one thing at a time, to show that the checker sees it. A change is made only where it can be observed, so the score that is wanted is
-/// always 100 of 100.
+/// Injects single anomalies into valid histories to test the checker. Mutations are applied only where they are observable, so the checker
+/// must detect all of them.
 /// </summary>
 public static partial class HistoryMutator
 {
@@ -20,8 +20,8 @@ public static partial class HistoryMutator
     public static IReadOnlyList<MutationKind> Kinds { get; } = Enum.GetValues<MutationKind>();
 
     /// <param name="events">A whole valid history, in memory.</param>
-    /// <param name="seed">Picks the place.</param>
-    /// <returns>Null when the history has no place where this change could be observed.</returns>
+    /// <param name="seed">Selects the location of the mutation.</param>
+    /// <returns>Null if this mutation would not be observable anywhere in the history.</returns>
     public static Mutation? Mutate(IReadOnlyList<HistoryEvent> events, MutationKind kind, int seed)
     {
         Work work = new(events, new Random(seed));
@@ -66,9 +66,9 @@ public static partial class HistoryMutator
     }
 
     /// <summary>Reads a history, changes one thing, and writes it; a file that exists is an error.</summary>
-    /// <param name="kind">Null: any that the history has a place for.</param>
-    /// <returns>Null when there is no place.</returns>
-    /// <exception cref="InvalidDataException">The file is no whole history.</exception>
+    /// <param name="kind">The mutation to apply; null picks any applicable one.</param>
+    /// <returns>Null if no mutation is applicable.</returns>
+    /// <exception cref="InvalidDataException">The file is not a complete history.</exception>
     public static Mutation? MutateFile(string source, string target, MutationKind? kind, int seed)
     {
         using HistoryReader reader = HistoryReader.Open(source);

@@ -1,8 +1,8 @@
 namespace GoQueue.History.Mutation;
 
 /// <summary>
-/// One thing that can be changed in a valid history so that it no longer is. Each lists what it needs to be observable: only places that meet it are taken, so a
-/// checker that finds nothing afterwards is wrong.
+/// The mutations that invalidate a history. Each is applied only where its stated precondition makes it observable, so an undetected
+/// mutation is a checker bug.
 /// </summary>
 public enum MutationKind
 {
@@ -21,7 +21,7 @@ public enum MutationKind
     /// <summary>The files of one of several replicas in sync lack the last batches: L14.</summary>
     ShortenFiles,
 
-    /// <summary>A message of a producer with identity stands a second time, behind all others, on every replica: L5.</summary>
+    /// <summary>Appends a duplicate of an idempotent producer's message on every replica: L5.</summary>
     Duplicate,
 
     /// <summary>Two acknowledged messages change places in every final read: L3 or L4.</summary>
@@ -33,25 +33,27 @@ public enum MutationKind
     /// <summary>The acknowledgement of a message that was read names another offset: L3 or L4.</summary>
     MoveAcknowledgement,
 
-    /// <summary>An acknowledged message stands behind all others of another partition, on every replica: L4, or L2 where a consumer had read it.</summary>
+    /// <summary>
+    /// Moves an acknowledged message to the end of another partition on every replica: L4, or L2 if a consumer had read it.
+    /// </summary>
     MoveToPartition,
 
-    /// <summary>A body that was read is damaged: L7.</summary>
+    /// <summary>Corrupts a body that was read: L7.</summary>
     DamageBody,
 
     /// <summary>Key, headers or time of a message that was read are not those sent: L7.</summary>
     ChangeDigest,
 
-    /// <summary>A message that was read is one that nobody sent: L7.</summary>
+    /// <summary>Replaces a message that was read with one that was never sent: L7.</summary>
     Phantom,
 
-    /// <summary>A message of an aborted transaction stands in the final reads: T2.</summary>
+    /// <summary>Adds a message of an aborted transaction to the final reads: T2.</summary>
     UnAbort,
 
     /// <summary>One message of a transaction of several, committed, is taken out of every final read: T3.</summary>
     Tear,
 
-    /// <summary>The acknowledgement of a message that was read becomes a refusal: L6.</summary>
+    /// <summary>Turns the acknowledgement of a message that was read into a rejection: L6.</summary>
     RefuseWhatIsThere,
 
     /// <summary>A message is left out of the middle of a poll: L8.</summary>
@@ -60,10 +62,10 @@ public enum MutationKind
     /// <summary>A poll begins again with the last message of the poll before, with no seek between: L9.</summary>
     RepeatInPoll,
 
-    /// <summary>A read end is set to the offset of a message acknowledged before it was asked for: L11.</summary>
+    /// <summary>Lowers an end offset to the offset of a message acknowledged before the request: L11.</summary>
     StaleEnd,
 
-    /// <summary>A read end is set one lower than an end the same client was told before: L12.</summary>
+    /// <summary>Sets an end offset to one less than the same client received earlier: L12.</summary>
     EndGoesBack,
 
     /// <summary>A batch has other bytes on one of several replicas: L14.</summary>
@@ -72,16 +74,16 @@ public enum MutationKind
     /// <summary>A partition that worked again after the healing does not: L15.</summary>
     Stuck,
 
-    /// <summary>A committed offset that was read becomes one that nobody committed: O1 or O4.</summary>
+    /// <summary>Changes a fetched committed offset to one that was never committed: O1 or O4.</summary>
     RegressCommit,
 
-    /// <summary>A setting that was read becomes a value that nobody wrote: M5.</summary>
+    /// <summary>Changes a setting that was read to a value that was never written: M5.</summary>
     ChangeSetting,
 
-    /// <summary>The answer whether a topic is there is turned round where nothing else touched the topic at that time or is unknown: M5.</summary>
+    /// <summary>Inverts a topic existence result that no concurrent or unknown operation could explain: M5.</summary>
     TurnExists,
 
-    /// <summary>A message whose ack was answered is handed out once more: Q2.</summary>
+    /// <summary>Redelivers a message after its ack was confirmed: Q2.</summary>
     DeliverAfterAck,
 
     /// <summary>A later delivery is counted as the first: Q5.</summary>

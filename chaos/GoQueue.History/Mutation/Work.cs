@@ -62,7 +62,7 @@ internal sealed class Work
     public void DropFromFinals(string topic, int partition, MessageId id, Func<HistoryEvent, bool>? which = null) =>
         ChangeFinals(topic, partition, value => value with { Records = [.. value.Records.Where(record => record.Message != id)] }, which);
 
-    /// <summary>Behind everything that any replica has.</summary>
+    /// <summary>Appends a record after the highest offset of any replica.</summary>
     public void AppendToFinals(string topic, int partition, HistoryRecord record)
     {
         long end = Ok(Operation.FinalRead).Select(static read => read.As<FinalReadValue>()).Where(read => read.Topic == topic && read.Partition == partition).Max(static read => read.End) + 10;

@@ -3,13 +3,13 @@ using GoQueue.History.Events;
 
 namespace GoQueue.History.Report;
 
-/// <summary>How a run stands to a claim.</summary>
+/// <summary>The status of a guarantee in a run.</summary>
 public enum ClaimState : byte
 {
-    /// <summary>The run did not use it.</summary>
+    /// <summary>The run did not exercise the guarantee.</summary>
     NotTested,
 
-    /// <summary>Used, and nothing against it was found.</summary>
+    /// <summary>The run exercised the guarantee and found no violation.</summary>
     Held,
 
     Broken,
@@ -19,7 +19,7 @@ public enum ClaimState : byte
 /// <param name="Anomalies">Ids of the catalog.</param>
 public sealed record Claim(string Api, string Words, string NotClaimed, IReadOnlyList<string> Anomalies, Func<TrialReport, bool> IsUsed)
 {
-    /// <summary>Of features that exist.</summary>
+    /// <summary>The guarantees of all implemented features.</summary>
     public static IReadOnlyList<Claim> All { get; } =
     [
         new(
@@ -84,7 +84,7 @@ public sealed record Claim(string Api, string Words, string NotClaimed, IReadOnl
             "Creating, altering and deleting topics are linearizable. A confirmed change survives the loss of a minority of the "
                 + "nodes.",
             "-",
-            ["M1", "M2", "M5", "M6"], // M4 and M7 need facts of Raft that no node tells: a run of real processes says nothing about them, the simulator does
+            ["M1", "M2", "M5", "M6"], // M4 and M7 need Raft internals that nodes do not expose, so only the simulator tests them.
             static trial => Ok(trial, Operation.Create) || Ok(trial, Operation.CasConfig)),
         new(
             "recovery",

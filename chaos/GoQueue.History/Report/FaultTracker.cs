@@ -3,10 +3,10 @@ using GoQueue.History.Events;
 namespace GoQueue.History.Report;
 
 /// <summary>
-/// Follows each fault from its begin until every partition is written again after its end: how long the longest stop of a partition was, and how long after the end the
-/// last of them took a write.
+/// Tracks each fault from its start until every partition accepts writes again. Measures the longest write stall and the recovery time
+/// after the fault's end.
 /// </summary>
-/// <remarks>A fault that overlaps another cannot tell its own effect from the other's; both show what the clients met.</remarks>
+/// <remarks>The effects of overlapping faults cannot be separated; each reports what the clients experienced.</remarks>
 internal sealed class FaultTracker
 {
     private readonly Dictionary<(string Topic, int Partition), long> lastOk = [];
@@ -80,7 +80,7 @@ internal sealed class FaultTracker
 
         public long? EndedAt { get; set; }
 
-        /// <summary>True when there is nothing more to learn.</summary>
+        /// <summary>Records an acknowledged write. Returns true once all partitions have recovered.</summary>
         public bool Written((string Topic, int Partition) partition, long asked, long time)
         {
             if (since.TryGetValue(partition, out long from) && time - from > longest)

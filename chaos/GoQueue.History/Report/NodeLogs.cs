@@ -3,8 +3,8 @@ using System.Globalization;
 namespace GoQueue.History.Report;
 
 /// <summary>
-/// Lines of the nodes' logs around moments of a history: files <c>NODE.log</c> of one folder whose lines begin with a wall clock time. Files of any length; what is kept is
-/// bounded.
+/// Extracts a bounded number of log lines around given times. Reads a folder's <c>NODE.log</c> files, of any length, whose lines start with
+/// a wall-clock time.
 /// </summary>
 internal sealed class NodeLogs(string folder, DateTimeOffset started)
 {
@@ -13,7 +13,7 @@ internal sealed class NodeLogs(string folder, DateTimeOffset started)
     private static readonly TimeSpan before = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan after = TimeSpan.FromSeconds(1);
 
-    /// <summary>For each finding with its moments, in their order: the lines around any of them, by time.</summary>
+    /// <summary>Returns, for each finding, the log lines near any of its times, in time order.</summary>
     public IReadOnlyList<IReadOnlyList<LogLine>> Around(IReadOnlyList<IReadOnlyList<TimeSpan>> findings)
     {
         List<LogLine>[] found = [.. findings.Select(static _ => new List<LogLine>())];

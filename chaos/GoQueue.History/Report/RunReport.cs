@@ -3,7 +3,10 @@ using GoQueue.History.Format;
 
 namespace GoQueue.History.Report;
 
-/// <summary>Everything that the page about a run says: one trial, or many. Made by <see cref="TrialReader"/> and the harness, shown by <see cref="Page.ReportPage"/>.</summary>
+/// <summary>
+/// The data of a run's report, for one or more trials. Built by <see cref="TrialReader"/> and the harness, and rendered by
+/// <see cref="Page.ReportPage"/>.
+/// </summary>
 public sealed record RunReport
 {
     /// <summary>What people call the run: the name of its folder, or of its only trial.</summary>
@@ -13,18 +16,18 @@ public sealed record RunReport
 
     public string? Commit { get; init; }
 
-    /// <summary>Repeats the run; null when the trials are of several runs, each with its own.</summary>
+    /// <summary>The seed that reproduces the run; null if the trials come from several runs.</summary>
     public required long? Seed { get; init; }
 
     public required DateTimeOffset Started { get; init; }
 
-    /// <summary>Wall time of the whole run; zero when nobody knows.</summary>
+    /// <summary>The wall time of the run; zero if unknown.</summary>
     public TimeSpan Duration { get; init; }
 
-    /// <summary>The command line that repeats it; null when nobody knows.</summary>
+    /// <summary>The command line that reproduces the run; null if unknown.</summary>
     public string? Command { get; init; }
 
-    /// <summary>Processors, memory, kernel, file system, ...</summary>
+    /// <summary>CPUs, memory, kernel, file system and similar details.</summary>
     public IReadOnlyList<ReportFact> Machine { get; init; } = [];
 
     /// <summary>What was not done and why: faults that this machine does not allow. Each a sentence.</summary>
@@ -40,10 +43,10 @@ public sealed record RunReport
         : Validity.True;
 }
 
-/// <summary>A name and what stands behind it.</summary>
+/// <summary>A name-value pair in a report.</summary>
 public sealed record ReportFact(string Name, string Value);
 
-/// <summary>One cluster from its start to the verdict.</summary>
+/// <summary>The report of one trial.</summary>
 public sealed record TrialReport
 {
     public required string Name { get; init; }
@@ -51,7 +54,7 @@ public sealed record TrialReport
     /// <summary>The header of its history; null when there was none.</summary>
     public required RunDescription? Run { get; init; }
 
-    /// <summary>Of the checker, and worse where the harness knows more: a node that ended by itself.</summary>
+    /// <summary>The checker's verdict, downgraded by harness observations such as a node crash.</summary>
     public required Validity Valid { get; init; }
 
     /// <summary>Why it is not valid, each a sentence; the checker's doubts and what the harness saw.</summary>
@@ -63,19 +66,19 @@ public sealed record TrialReport
 
     public required IReadOnlyList<FaultReport> Faults { get; init; }
 
-    /// <summary>What the clients asked for that the verdict does not count: acks, identities.</summary>
+    /// <summary>Workload features that the operation counts do not show, such as acks and idempotence.</summary>
     public required WorkloadTraits Traits { get; init; }
 
     /// <summary>Events and log lines that belong to findings, by finding.</summary>
     public required IReadOnlyDictionary<Evidence, EvidenceExcerpt> Excerpts { get; init; }
 
-    /// <summary>For people; each a sentence.</summary>
+    /// <summary>Human-readable notes, one sentence each.</summary>
     public IReadOnlyList<string> Notes { get; init; } = [];
 
     /// <summary>Where the history is, as the page should name it; null to leave it out.</summary>
     public string? HistoryFile { get; init; }
 
-    /// <summary>Between the healing and the moment at which the cluster said that it is well; null when it did not, or was not asked.</summary>
+    /// <summary>The time from healing until the cluster reported recovery; null if that was not observed.</summary>
     public TimeSpan? Recovered { get; init; }
 
     public long Operations => Verdict.Asked;
@@ -95,7 +98,7 @@ public sealed record WorkloadTraits
     public bool HasFollowerReads { get; init; }
 }
 
-/// <summary>One fault and how the clients got over it.</summary>
+/// <summary>One fault and its effect on the clients.</summary>
 public sealed record FaultReport
 {
     public required int Number { get; init; }
@@ -112,7 +115,7 @@ public sealed record FaultReport
 
     public required bool TookEffect { get; init; }
 
-    /// <summary>There was nothing it could happen to then.</summary>
+    /// <summary>Whether the fault was skipped for lack of a target.</summary>
     public bool IsSkipped { get; init; }
 
     public string? Proof { get; init; }
@@ -120,7 +123,7 @@ public sealed record FaultReport
     /// <summary>The longest time without an acknowledged write in any one partition, from the begin until every partition was written again after the end.</summary>
     public TimeSpan? LongestStop { get; init; }
 
-    /// <summary>Where that was.</summary>
+    /// <summary>The partition with the longest stall.</summary>
     public string? StoppedPartition { get; init; }
 
     /// <summary>From the end until a write begun after it was acknowledged in every partition; null when that was not seen.</summary>
@@ -129,7 +132,7 @@ public sealed record FaultReport
 
 /// <summary>What was going on around a finding.</summary>
 /// <param name="Events">Those that the finding names, in their order, as text.</param>
-/// <param name="Lines">Of the logs of the nodes, by time.</param>
+/// <param name="Lines">The nodes' log lines, in time order.</param>
 public sealed record EvidenceExcerpt(IReadOnlyList<ExcerptEvent> Events, IReadOnlyList<LogLine> Lines);
 
 /// <summary>One event of a finding.</summary>

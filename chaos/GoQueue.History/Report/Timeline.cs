@@ -1,6 +1,6 @@
 namespace GoQueue.History.Report;
 
-/// <summary>What the clients met, in bins of equal length.</summary>
+/// <summary>Client-observed results in time bins of equal length.</summary>
 public sealed record Timeline
 {
     /// <summary>Length of a bin: a second, or more of a long run.</summary>
@@ -12,18 +12,18 @@ public sealed record Timeline
     /// <summary>Partitions that were written to, in order; <see cref="TimelineBin.Partitions"/> has a state for each. At most <see cref="TimelineBuilder.MaxPartitions"/>.</summary>
     public required IReadOnlyList<string> Partitions { get; init; }
 
-    /// <summary>When the clients began and ended: what lies outside is start and final reads.</summary>
+    /// <summary>When the workload started. Cluster startup and final reads lie outside the workload period.</summary>
     public required TimeSpan WorkFrom { get; init; }
 
     public required TimeSpan WorkUntil { get; init; }
 
-    /// <summary>Of all writes that were ok; null without any.</summary>
+    /// <summary>The latencies of all successful writes; null if there were none.</summary>
     public required Latencies? Writes { get; init; }
 
-    /// <summary>Bins of the work in which a write was ended or waited for.</summary>
+    /// <summary>The number of workload bins in which a write completed or was pending.</summary>
     public int AskedBins => Work.Count(static bin => bin.State != Availability.Idle);
 
-    /// <summary>Share of them in which some write was ok; null when none was asked.</summary>
+    /// <summary>The fraction of those bins with a successful write; null if there are none.</summary>
     public double? AvailableShare => AskedBins == 0 ? null : (double)Work.Count(static bin => bin.State is Availability.Up or Availability.Partly) / AskedBins;
 
     /// <summary>The longest time in which every bin had writes and none of them was ok.</summary>
@@ -46,16 +46,16 @@ public sealed record Timeline
     public IEnumerable<TimelineBin> Work => Bins.Skip((int)(WorkFrom / Width)).Take((int)Math.Ceiling(WorkUntil / Width) - (int)(WorkFrom / Width));
 }
 
-/// <summary>Milliseconds; quantiles are bounds of buckets, a quarter wide.</summary>
+/// <summary>Latencies in milliseconds. Quantiles are rounded to bucket bounds, which are 25% apart.</summary>
 public sealed record Latencies(double P50, double P99, double Max);
 
-/// <summary>How writing went.</summary>
+/// <summary>Write availability during a bin.</summary>
 public enum Availability : byte
 {
-    /// <summary>Nothing was asked.</summary>
+    /// <summary>No write was attempted.</summary>
     Idle,
 
-    /// <summary>Asked, and nothing was ok.</summary>
+    /// <summary>Writes were attempted and none succeeded.</summary>
     Down,
 
     /// <summary>Some were ok, and some were not.</summary>
@@ -64,25 +64,25 @@ public enum Availability : byte
     Up,
 }
 
-/// <summary>What ended in one stretch of time.</summary>
+/// <summary>The operations that completed in one time bin.</summary>
 public sealed record TimelineBin
 {
     public required long WritesOk { get; init; }
 
     public required long ReadsOk { get; init; }
 
-    /// <summary>Of all operations: certainly refused.</summary>
+    /// <summary>The number of definite failures, across all operations.</summary>
     public required long Failed { get; init; }
 
-    /// <summary>Of all operations: outcome unknown.</summary>
+    /// <summary>The number of unknown outcomes, across all operations.</summary>
     public required long Unknown { get; init; }
 
-    /// <summary>Of writes that were ok; null without any.</summary>
+    /// <summary>The latencies of successful writes; null if there were none.</summary>
     public required Latencies? Latency { get; init; }
 
-    /// <summary>Of all writes together.</summary>
+    /// <summary>The availability across all partitions.</summary>
     public required Availability State { get; init; }
 
-    /// <summary>Of each partition.</summary>
+    /// <summary>The availability of each partition.</summary>
     public required IReadOnlyList<Availability> Partitions { get; init; }
 }

@@ -102,7 +102,7 @@ public sealed class TimelineBuilder
         }
     }
 
-    /// <summary>A write that is open for the whole of a bin, and is not the only thing to know about it, shows that the partition stood still.</summary>
+    /// <summary>Marks the bins during which a write was pending throughout, which indicates a stalled partition.</summary>
     private void MarkWaiting(in Open asked, long until)
     {
         if (!IsWrite(asked.Operation))

@@ -12,12 +12,14 @@ public static class TrialReader
     /// <summary>Findings of one anomaly whose surroundings are looked up.</summary>
     private const int MaxExcerpts = 4;
 
-    /// <summary>Events of one finding around which the logs are read, the first ones: what was promised comes before what broke it.</summary>
+    /// <summary>
+    /// How many of a finding's first events get log context. The acknowledgement comes before the event that contradicts it.
+    /// </summary>
     private const int MaxMoments = 3;
 
-    /// <param name="name">Of the trial.</param>
+    /// <param name="name">The trial's name.</param>
     /// <param name="historyFile">Its history; a missing one gives an empty report.</param>
-    /// <param name="verdict">Of the checker over that file.</param>
+    /// <param name="verdict">The checker's verdict for that file.</param>
     /// <param name="logFolder">With a file NODE.log for each node; null for none.</param>
     public static TrialReport Read(string name, string historyFile, Verdict verdict, string? logFolder)
     {

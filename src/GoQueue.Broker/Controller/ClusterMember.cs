@@ -11,8 +11,9 @@ using GoQueue.Storage.Directories;
 namespace GoQueue.Broker.Controller;
 
 /// <summary>
-/// This node's place in the cluster: its registration, its part as the controller when it leads the metadata quorum, and the requests of
-/// administrators. Made before the links to peers come up, because it listens to them; ended in two steps around the closing of the partitions.
+/// Manages this node's cluster membership: broker registration, the controller role while it leads the metadata quorum, and admin requests.
+/// Create it before peer links come up, because it subscribes to link events. Shutdown has one step before the partitions close and one
+/// after.
 /// </summary>
 /// <remarks>The log, the quorum and the transport belong to the host and outlive it.</remarks>
 public sealed class ClusterMember
@@ -52,18 +53,19 @@ public sealed class ClusterMember
 
     public IClusterRequests Requests => requests;
 
-    /// <summary>What fetches and ISR proposals carry (R6); none until this process is registered.</summary>
+    /// <summary>The broker epoch sent with fetches and ISR proposals (R6). None until this process is registered.</summary>
     public BrokerEpoch Epoch => registration.Epoch;
 
-    /// <summary>Starts the loops. The partitions of this node should be open before: a registered broker is given leaderships.</summary>
-    /// <param name="data">The data directory; the marker of the last clean stop is in it.</param>
+    /// <summary>Starts the loops. Open the partitions first, because a registered broker can be elected leader.</summary>
+    /// <param name="data">The data directory, which holds the clean-shutdown marker.</param>
     public static ClusterMember Start(
         NodeId self, RegistrationOptions options, ControllerOptions controllerOptions, BrokerEnvironment environment,
         ILogDirectory data, IMetadataLog metadata, IMetadataQuorum quorum, IPeerTransport peers) =>
         new(self, options, controllerOptions, environment, data, metadata, quorum, peers);
 
     /// <summary>
-    /// Completes when this process is registered, not fenced, and no partition waits for a leader that this node could be: a node on its own serves then.
+    /// Completes when this broker is registered and unfenced, and no partition that it could lead is leaderless. A standalone node is then
+    /// ready to serve.
     /// </summary>
     public async Task WaitUntilServingAsync(CancellationToken cancellationToken)
     {
@@ -75,8 +77,8 @@ public sealed class ClusterMember
     }
 
     /// <summary>
-    /// A partition's log failed here: its leadership and its place in the ISR go to others, if others hold every committed record. Best effort; the
-    /// partition refuses everything whatever comes of it.
+    /// Reports a failed local log. The replica loses leadership and leaves the ISR if other replicas have every committed record. Best
+    /// effort: the partition rejects all requests either way.
     /// </summary>
     public async Task ReportFailureAsync(TopicPartition partition)
     {
@@ -87,13 +89,13 @@ public sealed class ClusterMember
         }
         catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)
         {
-            // stopping: the others find out by themselves
+            // Shutting down; the other nodes will detect that.
         }
     }
 
     /// <summary>
-    /// First step of a stop, while the partitions still serve: moves the leaderships away, that of the quorum last. True when the partitions' are; false when
-    /// patience ended.
+    /// First shutdown step, while partitions still serve: transfers partition leadership, then quorum leadership. Returns false if the
+    /// partition handover timed out.
     /// </summary>
     public async Task<bool> HandOverAsync()
     {
@@ -110,7 +112,10 @@ public sealed class ClusterMember
         return isHandedOver;
     }
 
-    /// <summary>Last step, when the partitions are closed: ends the loops and, if everything is flushed, vouches for it to the next start.</summary>
+    /// <summary>
+    /// Last shutdown step, after the partitions are closed: stops the loops and, if everything is flushed, writes the clean-shutdown
+    /// marker.
+    /// </summary>
     public async Task CloseAsync(bool isEverythingFlushed)
     {
         stopping.Cancel();
@@ -138,8 +143,8 @@ public sealed class ClusterMember
         && image.TopicsOn(self).All(topic => topic.Partitions.All(partition => partition.Leader is not null || !partition.InSync.Contains(self)));
 
     /// <summary>
-    /// A failure is one of ours, or the metadata log's end. The part begins anew after a pause: without a controller that acts, or a registration that is
-    /// kept, this node would be worse than gone, because the others would not notice.
+    /// Runs a loop and restarts it with a backoff after a failure (a bug or a closed metadata log). A live node without a working
+    /// controller or registration loop is worse than a dead one, because other nodes would not notice.
     /// </summary>
     private async Task RunAsync(string part, Func<CancellationToken, Task> run)
     {
@@ -151,7 +156,7 @@ public sealed class ClusterMember
             }
             catch (Exception end) when (stopping.IsCancellationRequested && end is OperationCanceledException or ObjectDisposedException)
             {
-                return; // the end is asked for, or the metadata log is closed
+                return; // shutting down, or the metadata log is closed
             }
             catch (Exception failure)
             {

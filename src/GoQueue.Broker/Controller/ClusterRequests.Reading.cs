@@ -8,7 +8,7 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Controller;
 
-/// <summary>What the image and the quorum say.</summary>
+/// <summary>Read-only queries of the metadata image and the quorum status.</summary>
 internal sealed partial class ClusterRequests
 {
     public ClusterInfo Info()

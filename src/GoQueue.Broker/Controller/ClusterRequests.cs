@@ -10,10 +10,12 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Controller;
 
-/// <summary>Administration on any node: the same policies as the controller's, proposed from here; compare-and-set sorts out who was first.</summary>
+/// <summary>
+/// Handles cluster admin requests on any node, using the controller's policies. Compare-and-set resolves concurrent proposals.
+/// </summary>
 internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata, IMetadataQuorum quorum) : IClusterRequests
 {
-    /// <summary>Attempts of a change whose partitions keep changing under it.</summary>
+    /// <summary>Maximum attempts for a change that conflicts with concurrent partition changes.</summary>
     private const int MaxAttempts = 5;
 
     public async ValueTask<Result<ReassignmentProgress>> StartReassignmentAsync(IReadOnlyList<WantedReplicas> moves, long? bytesPerSecond, CancellationToken cancellationToken)
@@ -97,7 +99,7 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
             return UnknownNode(node);
         }
 
-        // Planned first: when the others are too few, nothing is begun.
+        // Plan first, so that nothing changes if too few brokers would remain.
         if (!ReassignmentPlan.Drain(metadata.Image, node).TryGet(out _, out Error tooFew))
         {
             return tooFew;
@@ -145,7 +147,8 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
     }
 
     /// <summary>
-    /// A log of this node failed: others take over what they can. Null when that is decided, or when nobody else holds every committed record.
+    /// Proposes failover for a failed local log. Returns null when the change is committed, or when no other replica has every committed
+    /// record.
     /// </summary>
     public ValueTask<Error?> ReportFailureAsync(TopicPartition partition, CancellationToken cancellationToken) => ChangeAsync(
         view => view.Image.TryGetTopic(partition.Topic, out TopicImage? topic)
@@ -154,7 +157,7 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
                 : new List<PartitionChange>(),
         cancellationToken);
 
-    /// <summary>Decides on the newest image and proposes; again when something changed in between.</summary>
+    /// <summary>Computes changes from the latest image and proposes them. Retries on a version conflict.</summary>
     private async ValueTask<Error?> ChangeAsync(Func<ClusterView, Result<List<PartitionChange>>> decide, CancellationToken cancellationToken)
     {
         Error? last = null;

@@ -4,7 +4,7 @@ using GoQueue.Metadata.Quorum;
 
 namespace GoQueue.Broker.Controller;
 
-/// <summary>Who votes: one step at a time, beside the rounds, because a step may take as long as a node needs to catch up.</summary>
+/// <summary>Changes the voter set one step at a time. Steps run in the background because they may wait for a node to catch up.</summary>
 internal sealed partial class ControllerLoop
 {
     private void StepQuorum(QuorumStatus status, ClusterView view, CancellationToken cancellationToken)
@@ -42,7 +42,7 @@ internal sealed partial class ControllerLoop
         }
         catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)
         {
-            // the next controller finds what is left to do
+            // The next controller resumes the remaining work.
         }
     }
 }

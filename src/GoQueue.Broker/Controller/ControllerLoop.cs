@@ -12,14 +12,14 @@ using GoQueue.Threading;
 namespace GoQueue.Broker.Controller;
 
 /// <summary>
-/// The controller: runs on every node and acts while its node leads the metadata quorum. It knows who is there, decides by the policies of the metadata
-/// project, and proposes. What it proposes names the versions it was based on, so a proposal of a controller that has been replaced changes
-/// nothing that its successor changed.
+/// The controller. Runs on every node, but is active only on the metadata quorum leader. It tracks broker liveness, evaluates the policies
+/// in <c>GoQueue.Metadata</c> and proposes changes. Proposals carry their base versions, so a stale controller cannot overwrite its
+/// successor's changes.
 /// </summary>
 /// <remarks>
-/// A round looks only at topics that changed since the last one, or that have replicas on brokers whose state changed; deciding again what is decided
-/// already gives nothing. Fencing a broker and moving its leaderships are proposed in the same round, without waiting for each other. Heartbeats
-/// and links may be told from any thread; everything else belongs to the one loop.
+/// Each round examines only topics that changed, or that have replicas on a broker whose state changed. Decisions are idempotent. Fencing a
+/// broker and electing new leaders are proposed concurrently in the same round. Heartbeats and link events may arrive on any thread; all
+/// other state is confined to the loop.
 /// </remarks>
 internal sealed partial class ControllerLoop
 {
@@ -32,9 +32,9 @@ internal sealed partial class ControllerLoop
     private readonly AsyncSignal woken = new();
     private readonly Lock livenessGate = new();
     private readonly BrokerLiveness liveness;
-    private readonly VoterClocks clocks = new(); // under the gate, too
+    private readonly VoterClocks clocks = new(); // also guarded by livenessGate
 
-    // The loop's own.
+    // Accessed only by the loop.
     private readonly SortedSet<TopicId> dirty = [];
     private readonly SortedDictionary<NodeId, BrokerState> brokersSeen = [];
     private long seenVersion;
@@ -58,7 +58,9 @@ internal sealed partial class ControllerLoop
 
     private TimeSpan Now => environment.Time.GetElapsedTime(0);
 
-    /// <summary>Runs until cancelled. May be run again after a failure: it knows nothing then that the image and the heartbeats do not tell anew.</summary>
+    /// <summary>
+    /// Runs until cancelled. Can be restarted after a failure, because all state is rebuilt from the image and from heartbeats.
+    /// </summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         using CancellationTokenSource watching = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -94,7 +96,7 @@ internal sealed partial class ControllerLoop
         }
     }
 
-    /// <summary>A heartbeat of this node or another. Codes: NotController, StaleBrokerEpoch.</summary>
+    /// <summary>Handles a local or remote heartbeat. Errors: NotController, StaleBrokerEpoch.</summary>
     public Result<HeartbeatAnswer> Receive(NodeId from, Heartbeat beat)
     {
         QuorumStatus status = quorum.Status;
@@ -147,7 +149,7 @@ internal sealed partial class ControllerLoop
         woken.Set();
     }
 
-    /// <summary>What is due now; answers how long to wait for a reason to look again.</summary>
+    /// <summary>Runs one controller round and returns the maximum delay before the next.</summary>
     private async Task<TimeSpan> RoundAsync(CancellationToken cancellationToken)
     {
         QuorumStatus status = quorum.Status;
@@ -222,7 +224,7 @@ internal sealed partial class ControllerLoop
         }
     }
 
-    /// <summary>When the last node that was registered with an older program has come back with a newer one.</summary>
+    /// <summary>Returns a command that raises the format level once every registered broker has been upgraded.</summary>
     private IEnumerable<RaiseLevelCommand> DueOfLevel(MetadataImage image)
     {
         byte common = image.Level == FormatLevel.Newest ? image.Level : image.Brokers.Select(broker => peers.LevelOf(broker.Node) ?? FormatLevel.First).DefaultIfEmpty().Min();
@@ -236,10 +238,12 @@ internal sealed partial class ControllerLoop
         return isDue;
     }
 
-    /// <summary>True when everything was decided, whatever the outcome: the image shows it, and what was refused is decided anew from there.</summary>
+    /// <summary>
+    /// Proposes the commands. Returns false if any proposal failed or was rejected; a later round recomputes those from the new image.
+    /// </summary>
     private async Task<bool> ProposeAsync(List<MetadataCommand> commands, CancellationToken cancellationToken)
     {
-        // All at once: they go into one group of the log, in this order, and do not need each other.
+        // Propose concurrently: the commands are independent and enter one group commit in this order.
         List<Task<Result<MetadataOutcome>>> proposals = [.. commands.Select(command => metadata.ProposeAsync(command, cancellationToken).AsTask())];
         bool allDecided = true;
         for (int i = 0; i < proposals.Count; i++)
@@ -292,7 +296,7 @@ internal sealed partial class ControllerLoop
         }
     }
 
-    /// <summary>The image with what the liveness of this moment says.</summary>
+    /// <summary>Combines the image with current broker liveness.</summary>
     private ClusterView View(MetadataImage image)
     {
         TimeSpan now = Now;
@@ -311,7 +315,7 @@ internal sealed partial class ControllerLoop
         }
         catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)
         {
-            // nothing more changes, or nobody cares any more
+            // The source is closed or the controller is stopping.
         }
     }
 
@@ -335,6 +339,6 @@ internal sealed partial class ControllerLoop
         }
     }
 
-    /// <summary>What the last round knew of a broker.</summary>
+    /// <summary>A broker's state as of the last round.</summary>
     private readonly record struct BrokerState(BrokerEpoch Epoch, bool IsGone, bool IsStopping, bool IsDraining);
 }

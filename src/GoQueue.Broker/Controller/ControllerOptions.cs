@@ -1,32 +1,37 @@
 namespace GoQueue.Broker.Controller;
 
-/// <summary>Times and bounds of the controller. The defaults are our choice unless they say otherwise.</summary>
+/// <summary>Controller timeouts and limits. Defaults are specific to this project unless noted.</summary>
 public sealed record ControllerOptions
 {
-    /// <summary>A broker that was not heard of for this long is fenced. Default 3 s: fifteen heartbeats. A refused connection fences at once.</summary>
+    /// <summary>
+    /// Time without a heartbeat after which a broker is fenced. Default 3 s (fifteen heartbeats). A refused connection fences it
+    /// immediately.
+    /// </summary>
     public TimeSpan FenceAfter { get; init; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>How often the controller looks at the clock when nothing else wakes it. Default 100 ms: what a silent death costs beyond the time-out.</summary>
+    /// <summary>How often the idle controller checks for timeouts. Default 100 ms, which adds to the failure detection time.</summary>
     public TimeSpan TickInterval { get; init; } = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>A tick that comes so much too late means that this process stood still: what it did not hear then proves nothing. Default 1 s.</summary>
+    /// <summary>
+    /// A tick this late means that the process was stalled, so heartbeats missed in that period are ignored. Default 1 s.
+    /// </summary>
     public TimeSpan PauseNoticed { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// How often a leader of the quorum looks whether it may act yet, or again: its lease comes without a word. Default 10 ms, a part of the time without
-    /// leaders after the controller's death.
+    /// How often the quorum leader polls for its lease, for which there is no notification. Default 10 ms, which adds to the controller
+    /// failover time.
     /// </summary>
     public TimeSpan LeaseInterval { get; init; } = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>Pause after a round whose proposals did not get through. Default 50 ms.</summary>
+    /// <summary>Backoff after a round with failed proposals. Default 50 ms.</summary>
     public TimeSpan RetryInterval { get; init; } = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Between rounds of giving leaderships back to preferred replicas. Default 60 s (Kafka: 5 min); zero turns it off.</summary>
+    /// <summary>Interval between preferred leader elections. Default 60 s (Kafka: 5 min); zero disables them.</summary>
     public TimeSpan PreferredLeaderInterval { get; init; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>Leaderships given back in one round. Default 200: each stalls its partition for a moment.</summary>
+    /// <summary>Maximum preferred leader elections per round. Default 200. Each briefly stalls its partition.</summary>
     public int MaxPreferredLeaders { get; init; } = 200;
 
-    /// <summary>Between looks at who should vote. Default 1 s.</summary>
+    /// <summary>Interval between checks of the voter set. Default 1 s.</summary>
     public TimeSpan QuorumInterval { get; init; } = TimeSpan.FromSeconds(1);
 }

@@ -3,15 +3,18 @@ using GoQueue.Metadata;
 
 namespace GoQueue.Broker.Controller;
 
-/// <summary>Making sure that this node knows what others know already.</summary>
+/// <summary>Helpers that wait for the local metadata to catch up.</summary>
 internal static class CurrentMetadata
 {
-    /// <summary>Returns when the image here shows everything that was decided before the call; else why nobody can say (MetadataUnavailable: nothing was done).</summary>
+    /// <summary>
+    /// Waits until the local image includes everything committed before the call. Returns MetadataUnavailable, with no side effects, if
+    /// that cannot be confirmed.
+    /// </summary>
     public static async ValueTask<Error?> CatchUpAsync(this BrokerEnvironment environment, CancellationToken cancellationToken)
     {
         if (environment.Quorum is null)
         {
-            return null; // a log of this node alone is always current
+            return null; // a standalone log is always current
         }
 
         Result<long> read = await environment.Quorum.ReadIndexAsync(cancellationToken);
@@ -19,14 +22,16 @@ internal static class CurrentMetadata
             $"this node cannot verify that its metadata is current: {read.Error.Detail}");
     }
 
-    /// <summary>The image once it is at least of this version; the newest there is when that takes longer.</summary>
+    /// <summary>Waits for the given version and returns the latest image, even on timeout.</summary>
     public static async ValueTask<MetadataImage> ReachAsync(this IMetadataLog metadata, long version, TimeSpan atMost, TimeProvider time, CancellationToken cancellationToken)
     {
         await metadata.TryReachAsync(version, atMost, time, cancellationToken);
         return metadata.Image;
     }
 
-    /// <summary>Waits for an image of this version, or for the time. False when this node is being closed: there will be none, and nothing is to be waited for.</summary>
+    /// <summary>
+    /// Waits for the given version or the timeout. Returns false only if the node is closing, so that further waiting is pointless.
+    /// </summary>
     public static async ValueTask<bool> TryReachAsync(this IMetadataLog metadata, long version, TimeSpan atMost, TimeProvider time, CancellationToken cancellationToken)
     {
         MetadataImage image = metadata.Image;
@@ -46,7 +51,7 @@ internal static class CurrentMetadata
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            // What is known has to do.
+            // Timed out; continue with the current image.
         }
         catch (ObjectDisposedException)
         {

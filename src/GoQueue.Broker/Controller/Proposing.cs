@@ -4,7 +4,7 @@ using GoQueue.Metadata.Commands;
 
 namespace GoQueue.Broker.Controller;
 
-/// <summary>Proposing, with a refusal as an error.</summary>
+/// <summary>Proposes a metadata command and returns a rejection as an error.</summary>
 internal static class Proposing
 {
     public static async ValueTask<Result<MetadataOutcome>> DecideAsync(this IMetadataLog metadata, MetadataCommand command, CancellationToken cancellationToken)

@@ -4,16 +4,19 @@ using GoQueue.Metadata.Quorum;
 
 namespace GoQueue.Broker.Controller;
 
-/// <summary>What the clocks of brokers say, as the controller hears it, and what most of the voters agree on. Under the gate of its owner.</summary>
+/// <summary>
+/// Tracks the clocks that brokers report to the controller and computes the time that a majority of voters agree on. Guarded by the owner's
+/// lock.
+/// </summary>
 internal sealed class VoterClocks
 {
-    private readonly Dictionary<NodeId, long> ahead = []; // of the controller's clock that never jumps, in ms
+    private readonly Dictionary<NodeId, long> ahead = []; // offset from the controller's monotonic clock, in ms
     private long term = -1;
 
-    /// <param name="from">Who says it.</param>
-    /// <param name="clock">What it says.</param>
-    /// <param name="quorum">Another term begins anew: what was heard in an older one may be from before this machine slept.</param>
-    /// <param name="elapsed">Of the clock that never jumps.</param>
+    /// <param name="from">The reporting broker.</param>
+    /// <param name="clock">The time that the broker reported.</param>
+    /// <param name="quorum">A new term discards earlier reports, which may predate a suspend of this machine.</param>
+    /// <param name="elapsed">The current monotonic time.</param>
     public ClockAnswer Hear(NodeId from, UnixMillis clock, QuorumStatus quorum, TimeSpan elapsed)
     {
         if (quorum.Term != term)

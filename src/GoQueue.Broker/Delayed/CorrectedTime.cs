@@ -3,13 +3,16 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Delayed;
 
-/// <summary>The clock by which messages are delayed: this node's without sudden jumps ahead (<see cref="DueClock"/>), and without what others know to be wrong of it. Any thread.</summary>
+/// <summary>
+/// The clock for delayed messages: local time without sudden forward jumps (<see cref="DueClock"/>), corrected for the skew that the
+/// cluster reports. Thread-safe.
+/// </summary>
 internal sealed class CorrectedTime : TimeProvider
 {
     private readonly TimeProvider own;
     private readonly AgreedTime agreed;
     private readonly Lock gate = new();
-    private readonly DueClock clock = new(); // under the gate
+    private readonly DueClock clock = new(); // guarded by gate
     private TimeSpan jump;
 
     public CorrectedTime(TimeProvider own, AgreedTime agreed)
@@ -17,17 +20,17 @@ internal sealed class CorrectedTime : TimeProvider
         this.own = own;
         this.agreed = agreed;
         agreed.Own = Look;
-        Look(); // what it says from now on is compared with this
+        Look(); // sets the baseline for jump detection
     }
 
     public override long TimestampFrequency => own.TimestampFrequency;
 
     public override TimeZoneInfo LocalTimeZone => own.LocalTimeZone;
 
-    /// <summary>What the clock of the machine says.</summary>
+    /// <summary>The uncorrected system time.</summary>
     public UnixMillis Wall => UnixMillis.From(own);
 
-    /// <summary>How much it is corrected by: the clock of the machine is ahead by so much.</summary>
+    /// <summary>The applied correction: how far the system clock is ahead.</summary>
     public TimeSpan Off
     {
         get
@@ -43,7 +46,7 @@ internal sealed class CorrectedTime : TimeProvider
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) => own.CreateTimer(callback, state, dueTime, period);
 
-    /// <summary>By how much the clock jumped ahead since this was asked last.</summary>
+    /// <summary>Returns the largest forward jump since the previous call.</summary>
     public TimeSpan TakeJump()
     {
         lock (gate)

@@ -3,7 +3,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Delayed;
 
-/// <summary>Instruments of delayed messages at the leaders of this node.</summary>
+/// <summary>Delayed-message metrics for the partitions that this node leads.</summary>
 internal sealed class DelayedMetrics : IDisposable
 {
     private readonly Meter meter;
@@ -31,7 +31,7 @@ internal sealed class DelayedMetrics : IDisposable
 
     public void Cancelled() => cancelled.Add(1);
 
-    /// <summary>Each message counts in the lateness: a burst that drains is what it is there to show.</summary>
+    /// <summary>Counts deliveries and records lateness per message, so that the histogram shows a draining burst.</summary>
     public void Delivered(IReadOnlyList<UnixMillis> dueAt, UnixMillis now)
     {
         delivered.Add(dueAt.Count);

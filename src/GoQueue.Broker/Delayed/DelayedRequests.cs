@@ -11,10 +11,10 @@ using GoQueue.Partitions.Schedule;
 
 namespace GoQueue.Broker.Delayed;
 
-/// <summary>Asks the leaders.</summary>
+/// <summary>Routes delayed-message requests to the partition leaders.</summary>
 internal sealed class DelayedRequests(IPartitionRoutes routes, TimeProvider time, ProducerIdentity? transaction = null, ChangeAuthor author = default) : IDelayedRequests
 {
-    /// <summary>Of a message that others replace all the time.</summary>
+    /// <summary>Maximum lookups of a message that is being replaced concurrently.</summary>
     private const int MaxLookups = 5;
 
     public UnixMillis Now => UnixMillis.From(time);
@@ -110,7 +110,8 @@ internal sealed class DelayedRequests(IPartitionRoutes routes, TimeProvider time
                 return found.Messages[0];
             }
 
-            why = why.Code is ErrorCode.None or ErrorCode.AlreadyDelivered ? refused : why; // a partition that does not answer may have it
+            // an unresponsive partition may hold the message
+            why = why.Code is ErrorCode.None or ErrorCode.AlreadyDelivered ? refused : why;
         }
 
         return why;

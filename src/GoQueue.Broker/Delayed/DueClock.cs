@@ -3,13 +3,15 @@ using GoQueue.Core;
 namespace GoQueue.Broker.Delayed;
 
 /// <summary>
-/// The time by which delayed messages are due (docs/rules.md DL6). It follows the wall clock, but for a jump ahead: that one counts only when the clock has stayed there for a while. So a clock that
-/// is wrong for a moment makes nothing visible too early, and after a machine has slept the messages come a little later than they could. A clock that goes back is followed at once: then
-/// messages wait. When it returns to where it was, that counts at once, too.
+/// The clock that decides when delayed messages are due (docs/rules.md DL6). It follows the wall clock, but accepts a forward jump only
+/// after a confirmation period. A briefly wrong clock therefore causes no early delivery, at the cost of slightly late delivery after a
+/// system suspend. A backward jump applies immediately and holds messages back. A return to the previous time also applies immediately.
 /// </summary>
 internal sealed class DueClock
 {
-    /// <summary>More than a synchronised clock is corrected by, and than this process is ever held up between two looks without a reason to doubt the time.</summary>
+    /// <summary>
+    /// The largest forward step accepted without confirmation. Exceeds normal clock synchronisation steps and process stalls.
+    /// </summary>
     public static readonly TimeSpan MaxStep = TimeSpan.FromSeconds(5);
 
     public static readonly TimeSpan Confirmation = TimeSpan.FromSeconds(60);
@@ -17,13 +19,13 @@ internal sealed class DueClock
     private long lastMillis;
     private TimeSpan lastLook;
     private TimeSpan? jumpedAt;
-    private TimeSpan wentBack; // by so much, and may return there
+    private TimeSpan wentBack; // size of a backward jump that may be undone
 
-    /// <summary>It jumped in the last look.</summary>
+    /// <summary>The forward jump detected by the last reading, if any.</summary>
     public TimeSpan Jump { get; private set; }
 
-    /// <param name="wall">What the clock says.</param>
-    /// <param name="elapsed">Of a clock that never jumps.</param>
+    /// <param name="wall">The wall-clock time.</param>
+    /// <param name="elapsed">The monotonic time.</param>
     public UnixMillis Look(UnixMillis wall, TimeSpan elapsed)
     {
         Jump = default;

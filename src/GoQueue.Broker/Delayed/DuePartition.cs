@@ -13,39 +13,40 @@ using GoQueue.Threading;
 namespace GoQueue.Broker.Delayed;
 
 /// <summary>
-/// Delivers what is due in one partition, some at a time: it prepares the batches beside the partition's turns, and waits until they are committed before it takes the next. So a
-/// burst leaves the room between two portions to ordinary traffic.
+/// Delivers one partition's due messages in chunks. Each chunk is built outside the partition loop and must commit before the next starts,
+/// so normal traffic can proceed during a burst.
 /// </summary>
 internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment environment, AsyncSignal signal, ReplicaOptions replica)
 {
     private const int MaxMessages = 1000;
     private const int MaxBytes = 512 << 10;
 
-    /// <summary>Messages are read so long before they are due: files then are not opened for each portion.</summary>
+    /// <summary>How far ahead of their due time messages are prefetched, to avoid opening files for each chunk.</summary>
     private const long AheadMillis = 1000;
 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     private readonly Lock gate = new();
-    private UnixMillis next = ScheduleView.Never; // under the gate: when to look again
-    private LeaderEpoch leadership = LeaderEpoch.None; // of the last look; owned by the rounds
+    private UnixMillis next = ScheduleView.Never; // next check; guarded by gate
+    private LeaderEpoch leadership = LeaderEpoch.None; // as of the last check; used only by the scheduler loop
     private Task working = Task.CompletedTask;
     private volatile bool isWorking;
     private long now;
-    private ScheduleView? readAhead; // owned by who works: what is to be delivered next, in the leadership
+    private ScheduleView? readAhead; // prefetched in this leader epoch; used only by the worker
     private volatile bool isStopping;
-    private TimeSpan? mayBeAheadSince; // under the gate: next runs of schedules may come from a clock that was; looked at when the one that counts has stayed for a while
+    // Set when next-run times may have come from a fast clock. They are rechecked once the clock is stable. Guarded by gate.
+    private TimeSpan? mayBeAheadSince;
 
     public PartitionLoop Partition => partition;
 
-    /// <summary>How late messages were that this node delivered here.</summary>
+    /// <summary>Lateness of the messages that this node delivered in this partition.</summary>
     public LatenessCounts Lateness { get; } = new();
 
     public bool HasEnded => partition.HasEnded && working.IsCompleted;
 
     public bool IsIdle => !isWorking;
 
-    /// <summary>When the next message is due; null while it is delivering or has to.</summary>
+    /// <summary>Returns when the next message is due, or null while a delivery is running or outstanding.</summary>
     public UnixMillis? NextDue(UnixMillis time)
     {
         lock (gate)
@@ -62,7 +63,10 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
         }
     }
 
-    /// <summary>What was computed by the clock before may be far in the future. Or this one is wrong, and right again soon.</summary>
+    /// <summary>
+    /// Schedules a recheck of next-run times, which may now be far in the future. The check is deferred because the backward jump may be
+    /// temporary.
+    /// </summary>
     public void ClockWentBack()
     {
         lock (gate)
@@ -73,7 +77,10 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
         Expect(UnixMillis.None);
     }
 
-    /// <summary>Begins to work when something may be due. The time to look again; never while it works, because it wakes the rounds at the end.</summary>
+    /// <summary>
+    /// Starts delivery if messages may be due, and returns the time of the next check. Returns Never while the worker runs, because the
+    /// worker wakes the scheduler loop when it finishes.
+    /// </summary>
     public UnixMillis Look(UnixMillis time)
     {
         Volatile.Write(ref now, time.Value);
@@ -84,7 +91,7 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
 
         lock (gate)
         {
-            next = partition.LeadingEpoch == leadership ? next : time; // nobody knows yet what the one before has left
+            next = partition.LeadingEpoch == leadership ? next : time; // a new leader must check for pending messages
             if (next > time)
             {
                 return next;
@@ -163,7 +170,7 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
         }
     }
 
-    /// <summary>Schedules whose next run is later than their rule has it go on as they should have.</summary>
+    /// <summary>Corrects schedules whose stored next run is later than their recurrence rule specifies.</summary>
     private async ValueTask<Error> BringRunsBackAsync(LeaderEpoch epoch)
     {
         lock (gate)
@@ -176,7 +183,7 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
             mayBeAheadSince = null;
         }
 
-        UnixMillis soon = new(Volatile.Read(ref now) + SchedulePart.MaxAheadMillis); // the leader before may have been that much ahead with good reason
+        UnixMillis soon = new(Volatile.Read(ref now) + SchedulePart.MaxAheadMillis); // tolerate the previous leader's permitted clock skew
         Result<ImmutableSortedDictionary<long, RecurringSchedule>> recurring = await partition.InspectAsync(static state => state.Schedule.Recurring);
         foreach (RecurringSchedule schedule in recurring.IsOk ? recurring.Value.Values : [])
         {
@@ -195,7 +202,7 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
         return recurring.Error;
     }
 
-    /// <summary>Delivers a portion. When the next is due.</summary>
+    /// <summary>Delivers one chunk and returns when the next is due.</summary>
     private async ValueTask<Result<UnixMillis>> DeliverAsync(LeaderEpoch epoch)
     {
         Result<ScheduleView> view = await ReadDueAsync(new UnixMillis(Volatile.Read(ref now)));
@@ -236,16 +243,21 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
         return portion.Next;
     }
 
-    /// <summary>One whose time had passed when it was published is not late.</summary>
+    /// <summary>
+    /// Returns the time from which lateness is measured. A message published with a past due time does not count as late.
+    /// </summary>
     private static UnixMillis DueSince(in ScheduledMessage message, UnixMillis now) =>
         message.RunAt ?? (message.DueAt >= new RecordBatchHeader(message.Batch.Span).MaxTimestamp ? message.DueAt : now);
 
-    /// <summary>What is due by now, of what was read before as long as nothing up to its end has changed.</summary>
+    /// <summary>
+    /// Returns the due messages. Reuses the prefetched messages unless the schedule has changed at or before the last of them.
+    /// </summary>
     private async ValueTask<Result<ScheduleView>> ReadDueAsync(UnixMillis time)
     {
         if (readAhead is { Messages: [.., var last] } && await partition.InspectAsync(LowestChange) is { IsOk: true, Value: var change } && change > ScheduleKeys.ByTime(last.DueAt, last.Id))
         {
-            readAhead = change.First < readAhead.Next.Value ? readAhead with { Next = new UnixMillis(change.First) } : readAhead; // it came behind them since
+            // a message was since added after the prefetched range
+            readAhead = change.First < readAhead.Next.Value ? readAhead with { Next = new UnixMillis(change.First) } : readAhead;
         }
         else
         {

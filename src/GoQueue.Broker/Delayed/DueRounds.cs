@@ -6,25 +6,30 @@ using GoQueue.Threading;
 
 namespace GoQueue.Broker.Delayed;
 
-/// <summary>Delivers what is due in the partitions that this node leads: sleeps until the next message is, and has each partition worked on apart from the others.</summary>
-/// <param name="environment">With that clock as its time.</param>
-/// <param name="clock">By which messages are due.</param>
-/// <param name="partitions">Of this node.</param>
-/// <param name="replica">Bugs that tests plant.</param>
+/// <summary>
+/// The scheduler loop for delayed messages on this node's leader partitions. Sleeps until the next message is due and processes partitions
+/// independently.
+/// </summary>
+/// <param name="environment">An environment whose time provider is the corrected clock.</param>
+/// <param name="clock">Decides when messages are due.</param>
+/// <param name="partitions">The local partitions.</param>
+/// <param name="replica">Supplies the bugs that tests inject.</param>
 internal sealed class DueRounds(BrokerEnvironment environment, CorrectedTime clock, PartitionTable partitions, ReplicaOptions replica)
 {
-    /// <summary>A leadership that begins is noticed after this time at the latest.</summary>
+    /// <summary>The maximum time to notice that this node became a leader.</summary>
     private static readonly TimeSpan LongestSleep = TimeSpan.FromMilliseconds(250);
 
     private static readonly TimeSpan FirstSleep = TimeSpan.FromMilliseconds(10);
 
-    private readonly Dictionary<PartitionLoop, DuePartition> known = []; // under itself
+    private readonly Dictionary<PartitionLoop, DuePartition> known = []; // also its own lock
     private readonly AsyncSignal signal = new();
     private readonly TaskCompletionSource begun = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long now;
-    private bool isWrong; // the clock, as others see it; told once
+    private bool isWrong; // the cluster reports clock skew; logged once
 
-    /// <summary>The time by which messages are due; 0 in the beginning. A clock that went back counts at once, one that is ahead when the rounds believe it. Any thread.</summary>
+    /// <summary>
+    /// The scheduler's current time; 0 at startup. Backward jumps apply immediately, forward jumps once the loop accepts them. Thread-safe.
+    /// </summary>
     public UnixMillis Now => new(Math.Min(Volatile.Read(ref now), UnixMillis.From(clock).Value));
 
     /// <summary>Completes when <see cref="Now"/> is known, or never will be.</summary>
@@ -38,7 +43,8 @@ internal sealed class DueRounds(BrokerEnvironment environment, CorrectedTime clo
             {
                 if (environment.Quorum is not null && !environment.Agreed.IsKnown)
                 {
-                    await Task.Delay(FirstSleep, environment.Time, cancellationToken); // a clock that was set wrong while the machine was off must deliver nothing
+                    // deliver nothing until the clock is verified; it may have changed while the machine was off
+                    await Task.Delay(FirstSleep, environment.Time, cancellationToken);
                     continue;
                 }
 
@@ -70,20 +76,20 @@ internal sealed class DueRounds(BrokerEnvironment environment, CorrectedTime clo
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            begun.TrySetResult(); // the end is asked for
+            begun.TrySetResult(); // shutting down
         }
 
         await TaskWaiting.AllAsync(Known().Select(static partition => partition.StopAsync()));
     }
 
-    /// <summary>A message is due at that time that was not before. Any thread.</summary>
+    /// <summary>Notifies the scheduler of a new due time. Thread-safe.</summary>
     public void Expect(PartitionLoop partition, UnixMillis dueAt)
     {
         Of(partition).Expect(dueAt);
         signal.Set();
     }
 
-    /// <summary>How late messages of a partition were; null when this node has delivered none.</summary>
+    /// <summary>Returns a partition's lateness histogram, or null if this node has delivered nothing for it.</summary>
     public LatenessCounts? LatenessOf(PartitionLoop partition)
     {
         lock (known)
@@ -92,7 +98,7 @@ internal sealed class DueRounds(BrokerEnvironment environment, CorrectedTime clo
         }
     }
 
-    /// <summary>When something is due next; null while something that is due by the time has yet to be delivered. Any thread.</summary>
+    /// <summary>Returns the next due time, or null while messages due by the given time are undelivered. Thread-safe.</summary>
     public UnixMillis? NextDue(UnixMillis time)
     {
         UnixMillis? next = Volatile.Read(ref now) >= time.Value && Known().All(static partition => partition.IsIdle) ? ScheduleView.Never : null;
@@ -110,7 +116,7 @@ internal sealed class DueRounds(BrokerEnvironment environment, CorrectedTime clo
         return next;
     }
 
-    /// <summary>Counted from the look at the clock, wherever this thread has been held up since.</summary>
+    /// <summary>Sleeps for a duration measured from the clock reading, so that thread stalls do not extend it.</summary>
     private async Task SleepAsync(long looked, TimeSpan sleep, CancellationToken cancellationToken)
     {
         long began = environment.Time.GetTimestamp();
@@ -124,7 +130,7 @@ internal sealed class DueRounds(BrokerEnvironment environment, CorrectedTime clo
         await slept;
     }
 
-    /// <summary>Has everybody work who has something to do; when the next has.</summary>
+    /// <summary>Starts delivery on each partition with due messages and returns the next due time.</summary>
     private UnixMillis Look(UnixMillis now)
     {
         UnixMillis next = ScheduleView.Never;

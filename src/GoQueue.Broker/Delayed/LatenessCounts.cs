@@ -4,10 +4,13 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Broker.Delayed;
 
-/// <summary>How late messages were, counted in buckets that are an eighth wide of what they hold: so percentiles of several partitions can be told together. Any thread.</summary>
+/// <summary>
+/// A histogram of delivery lateness. Each bucket is about an eighth as wide as its values. Histograms can be merged for percentiles across
+/// partitions. Thread-safe.
+/// </summary>
 internal sealed class LatenessCounts
 {
-    private const int Exact = 16; // milliseconds below have a bucket each
+    private const int Exact = 16; // smaller values get one bucket per millisecond
     private const int ExactBits = 4;
     private const int PartBits = 3;
     private const int Buckets = Exact + ((63 - ExactBits) << PartBits);
@@ -15,7 +18,7 @@ internal sealed class LatenessCounts
     private readonly Lock gate = new();
     private readonly SortedDictionary<int, long> counts = []; // most of the buckets are never used
 
-    /// <summary>In ms.</summary>
+    /// <summary>The maximum lateness in ms.</summary>
     public long Max { get; private set; }
 
     public void Add(long millis)
@@ -27,8 +30,8 @@ internal sealed class LatenessCounts
         }
     }
 
-    /// <summary>So many were not later, in ms; 0 when there were none.</summary>
-    /// <param name="share">0 to 1.</param>
+    /// <summary>Returns a lateness percentile in ms, or 0 if the histogram is empty.</summary>
+    /// <param name="share">The quantile, from 0 to 1.</param>
     public long Percentile(double share)
     {
         lock (gate)
@@ -61,7 +64,7 @@ internal sealed class LatenessCounts
         }
     }
 
-    /// <summary>Adds what another one wrote. Breaks the reader when it makes no sense.</summary>
+    /// <summary>Merges a serialized histogram. Marks the reader as broken if the data is malformed.</summary>
     public void Merge(ref FieldReader from)
     {
         lock (gate)
@@ -95,7 +98,7 @@ internal sealed class LatenessCounts
         return Exact + ((power - ExactBits) << PartBits) + ((int)(millis >> (power - PartBits)) & ((1 << PartBits) - 1));
     }
 
-    /// <summary>The longest that it holds.</summary>
+    /// <summary>Returns the bucket's inclusive upper bound.</summary>
     private static long EndOf(int bucket)
     {
         if (bucket < Exact)

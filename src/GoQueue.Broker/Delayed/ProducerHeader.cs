@@ -6,22 +6,22 @@ using GoQueue.Core.Records;
 namespace GoQueue.Broker.Delayed;
 
 /// <summary>
-/// Who published a message that waits. The leader adds it as the last header once the message has passed all checks, so it counts for no limit and goes wherever the message goes. It is taken off
-/// before anybody sees the message.
+/// An internal header that records who published a delayed message. The leader appends it after validation, so it counts toward no limit
+/// and travels with the message. It is removed before a client sees the message.
 /// </summary>
 internal static class ProducerHeader
 {
-    /// <summary>Of a name, which a token may make any length; what is longer is cut.</summary>
+    /// <summary>Maximum name length in characters. Longer names, which tokens can contain, are truncated.</summary>
     public const int MaxLetters = 200;
 
     public const int MaxBytes = MaxLetters * 4;
 
-    /// <summary>UTF-8; empty for nobody.</summary>
+    /// <summary>Encodes the name as UTF-8; null yields an empty array.</summary>
     public static byte[] Encode(string? name) => Encoding.UTF8.GetBytes(name is { Length: > MaxLetters } ? name[..MaxLetters] : name ?? string.Empty);
 
     /// <summary>Replaces each batch by one with the header.</summary>
-    /// <param name="producer">Empty: they stay as they are.</param>
-    /// <param name="room">Empty; holds the new batches.</param>
+    /// <param name="producer">If empty, the batches are unchanged.</param>
+    /// <param name="room">An empty buffer that receives the new batches.</param>
     public static void AddTo(DelayedMessage[] messages, ReadOnlySpan<byte> producer, PooledBytes room)
     {
         if (producer.IsEmpty)
@@ -37,20 +37,20 @@ internal static class ProducerHeader
             starts[i + 1] = room.Length;
         }
 
-        for (int i = 0; i < messages.Length; i++) // only now the room stays where it is
+        for (int i = 0; i < messages.Length; i++) // slice only after the buffer has stopped growing
         {
             messages[i] = messages[i] with { Batch = room.Memory[starts[i]..starts[i + 1]] };
         }
     }
 
-    /// <summary>The same of one batch.</summary>
+    /// <summary>Adds the header to a single batch.</summary>
     public static ReadOnlyMemory<byte> AddTo(ReadOnlyMemory<byte> batch, ReadOnlySpan<byte> producer)
     {
         using RecordBatchBuilder builder = new();
         return producer.IsEmpty ? batch : With(builder, batch.Span, producer).ToArray();
     }
 
-    /// <summary>The batch as it was published, and who did that; null when it does not say.</summary>
+    /// <summary>Removes the header. Returns the original batch and the publisher's name, which is null if absent.</summary>
     public static (ReadOnlyMemory<byte> Batch, string? Producer) Split(ReadOnlyMemory<byte> batch)
     {
         using RecordBatchReader reader = RecordBatchReader.Open(batch.Span, RecordReadLimits.Default, out _);

@@ -6,11 +6,13 @@ using GoQueue.Partitions.Schedule;
 
 namespace GoQueue.Broker.Delayed;
 
-/// <summary>What is recorded of delayed messages, for topics that ask for it. Runs of recurring schedules are recorded when they are delivered, like any message.</summary>
+/// <summary>
+/// Records trace events for delayed messages in topics with tracing enabled. Recurring runs are traced on delivery, like normal messages.
+/// </summary>
 internal static class ScheduleSteps
 {
-    /// <param name="first">Offset of the first; the others follow it.</param>
-    /// <param name="repeats">Those of them that were there before; null for none.</param>
+    /// <param name="first">The offset of the first message; the rest are consecutive.</param>
+    /// <param name="repeats">The messages that were duplicates; null if none.</param>
     public static void Scheduled(this TraceNotes traces, PartitionLoop partition, Offset first, IReadOnlyList<(UnixMillis DueAt, ReadOnlyMemory<byte> Batch)> messages, RepeatedMessage[]? repeats)
     {
         for (int i = 0; i < messages.Count; i++)
@@ -22,12 +24,12 @@ internal static class ScheduleSteps
         }
     }
 
-    /// <summary>It waits until another time, or, without one, no longer.</summary>
+    /// <summary>Records a reschedule, or a cancellation if there is no due time.</summary>
     public static void Changed(this TraceNotes traces, PartitionLoop partition, in ScheduledMessage message, UnixMillis dueAt, ChangeAuthor author) =>
         traces.Add(dueAt.IsNone ? TraceStep.Cancelled : TraceStep.Moved, partition, message.Id, message.Batch, dueAt, author: author);
 
-    /// <param name="end">Behind the copies that readers see.</param>
-    /// <param name="began">Before those were stored: steps are shown in the order of their times.</param>
+    /// <param name="end">The offset after the visible copies.</param>
+    /// <param name="began">A time before the copies were stored, because trace events are sorted by time.</param>
     public static void Delivered(this TraceNotes traces, PartitionLoop partition, IReadOnlyList<ScheduledMessage> messages, Offset end, UnixMillis began)
     {
         for (int i = 0; i < messages.Count; i++)

@@ -12,7 +12,7 @@ using GoQueue.Partitions.Transactions;
 
 namespace GoQueue.Broker.Delayed;
 
-/// <summary>The operations of delayed messages at the leaders of this node.</summary>
+/// <summary>Handles delayed-message operations for the partitions that this node leads.</summary>
 internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rounds, SchemaGate schemas, FullTopics full)
 {
     private const int MaxListed = 10_000;
@@ -20,7 +20,7 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
 
     private static readonly TimeSpan CommitWait = TimeSpan.FromSeconds(5);
 
-    // Changes of one message are decided one after the other, and so are requests about one schedule key. Who needs both takes that of the key first.
+    // Serialize operations per message and per schedule key. Lock order: key first, then message.
     private readonly StripedGates messageGates = new();
     private readonly StripedGates keyGates = new();
 
@@ -52,7 +52,7 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
             : call.RejectAsync());
     }
 
-    /// <summary>What a transaction has scheduled may be due, and what it held back is free.</summary>
+    /// <summary>Wakes the scheduler, because messages that the transaction scheduled or blocked may now be due.</summary>
     public void TransactionEnded(PartitionLoop partition)
     {
         if (partition.ScheduledCount > 0)
@@ -64,7 +64,10 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
     private static OperationReply Malformed(PartitionOperation operation) =>
         OperationReply.Refused(ErrorCode.MalformedRequest, $"unknown or malformed operation {operation.Kind} of {operation.Body.Length} bytes");
 
-    /// <summary>The batches stand in pooled bytes, which are good until this is over: an array for each would be moved by every collection while the disk is waited for.</summary>
+    /// <summary>
+    /// Schedules messages. The batches stay in a pooled buffer until the call completes; the GC would keep moving separate arrays during
+    /// the disk wait.
+    /// </summary>
     private async ValueTask<OperationReply> ScheduleAsync(PartitionLoop partition, PartitionOperation operation, ProducerIdentity? transaction)
     {
         using SharedBuffer body = SharedBuffer.CopyOf(operation.Body.Span);
@@ -119,7 +122,7 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
         }
     }
 
-    /// <summary>Takes the gates of what waits, and looks again: it may have been moved meanwhile.</summary>
+    /// <summary>Locks the messages to be replaced, then looks them up again in case they were rescheduled.</summary>
     private async ValueTask<OperationReply> ReplaceAsync(
         PartitionLoop partition, IReadOnlyList<DelayedMessage> messages, int knownPartitions, byte[][] keys, List<ScheduledMessage> waiting, LeaderEpoch leadership, ProducerIdentity? transaction)
     {
@@ -131,7 +134,7 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
         }
     }
 
-    /// <summary>What waits under these schedule keys.</summary>
+    /// <summary>Finds the pending messages with these schedule keys.</summary>
     private async ValueTask<Result<List<ScheduledMessage>>> FindAsync(PartitionLoop partition, byte[][] keys)
     {
         List<ScheduledMessage> waiting = [];
@@ -158,7 +161,8 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
         BatchIds? ids = transaction is null && messages.Any(static message => !message.Id.IsNone) ? IdsOf(messages, replaced.Count) : null;
         SharedBuffer records = ScheduleRecords.Scheduled(scheduled, now, replaced, ids is null ? null : [.. messages.Select(static message => message.Id)]);
         PublishReceipt receipt = await partition.AppendStateAsync(Within(transaction, records), leadership, ids, knownPartitions);
-        rounds.Expect(partition, scheduled.Min(static message => message.DueAt)); // also when nobody knows whether they are stored: they may be
+        // even if the outcome is unknown, the records may be stored
+        rounds.Expect(partition, scheduled.Min(static message => message.DueAt));
         bool isMisplaced = knownPartitions > 0 && receipt.Error.Code == ErrorCode.PreconditionFailed;
         if (!receipt.IsOk && !isMisplaced)
         {
@@ -173,7 +177,7 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
 
         environment.Metrics.Delayed.Scheduled(messages.Count - (repeats?.Length ?? 0));
         Offset first = receipt.BaseOffset + replaced.Count;
-        if (transaction is null) // else it may never be
+        if (transaction is null) // a transaction could still abort
         {
             replaced.ForEach(message => environment.Traces?.Changed(partition, message, UnixMillis.None, default));
             environment.Traces?.Scheduled(partition, first, scheduled, repeats);
@@ -182,8 +186,8 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
         return ScheduleOrder.Reply(receipt with { BaseOffset = first, Repeats = repeats });
     }
 
-    /// <summary>Of the records that schedule these messages.</summary>
-    /// <param name="replaced">Records before them: when there are some, there is one message.</param>
+    /// <summary>Builds the message ids for the records that schedule these messages.</summary>
+    /// <param name="replaced">The number of preceding records. If nonzero, there is exactly one message.</param>
     private static BatchIds IdsOf(IReadOnlyList<DelayedMessage> messages, int replaced)
     {
         BatchIds ids = new();
@@ -196,7 +200,9 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
         return ids;
     }
 
-    /// <summary>A batch that has to be one message of this partition, marked when its topic demands that.</summary>
+    /// <summary>
+    /// Checks that the batch is a single message valid for this partition, and adds the schema marker if the topic requires one.
+    /// </summary>
     internal static async ValueTask<Result<ReadOnlyMemory<byte>>> PassAsync(PartitionLoop partition, SchemaGate schemas, ReadOnlyMemory<byte> batch)
     {
         Error? invalid = WhyNotOne(partition, batch.Span);
@@ -271,7 +277,10 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
         }
     }
 
-    /// <summary>Between the look and the record the message may be delivered: what became of it is what the fold says of the record.</summary>
+    /// <summary>
+    /// Appends the change. The message may be delivered between the lookup and the append, so the outcome is read from the partition state
+    /// afterwards.
+    /// </summary>
     private async ValueTask<Error> ChangeInTurnAsync(PartitionLoop partition, ScheduleChange change, LeaderEpoch leadership, ProducerIdentity? transaction)
     {
         bool isCancelled = change.DeliverAt.IsNone;
@@ -290,7 +299,7 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
         UnixMillis now = Now;
         SharedBuffer record = isCancelled ? ScheduleRecords.Cancelled(message, now) : ScheduleRecords.Moved(message, change.DeliverAt, now);
         PublishReceipt receipt = await partition.AppendStateAsync(Within(transaction, record), leadership);
-        rounds.Expect(partition, isCancelled ? message.DueAt : change.DeliverAt); // whatever becomes of the record
+        rounds.Expect(partition, isCancelled ? message.DueAt : change.DeliverAt); // regardless of the append's outcome
         if (!receipt.IsOk)
         {
             return receipt.Error;
@@ -298,7 +307,7 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
 
         PendingKey known = ScheduleKeys.ByTime(message.DueAt, message.Id);
         Result<bool> effect = await partition.InspectAsync(state => transaction is null ? state.Schedule.HadEffect(receipt.BaseOffset)
-            : known > state.Schedule.Delivered); // from now on it is held until the transaction has ended
+            : known > state.Schedule.Delivered); // delivery is now blocked until the transaction ends
         if (!effect.TryGet(out bool hadEffect, out refused))
         {
             return new Error(ErrorCode.OutcomeUnknown, refused.Detail);
@@ -325,7 +334,9 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
     private static SharedBuffer Within(ProducerIdentity? transaction, SharedBuffer records) =>
         transaction is { } known ? TransactionRecords.Enlisted(known.Id, known.Epoch, records) : records;
 
-    /// <summary>What another request did holds when the log is committed up to here: until then, the next leader may know nothing of it.</summary>
+    /// <summary>
+    /// Waits until the current log end is committed, or returns an error. Until then, a leader change could lose another request's changes.
+    /// </summary>
     internal static async ValueTask<Error> WhyNotCommittedAsync(PartitionLoop partition, LeaderEpoch leadership)
     {
         Offset end = partition.EndOffset;
@@ -336,7 +347,9 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
             : default;
     }
 
-    /// <summary>One that was deposed and does not know it would speak of what another leader has delivered since.</summary>
+    /// <summary>
+    /// Returns the response after confirming leadership. A stale leader could report messages that its successor has delivered.
+    /// </summary>
     internal static async ValueTask<OperationReply> ProvedAsync(PartitionLoop partition, LeaderEpoch leadership, OperationReply reply) =>
         leadership != LeaderEpoch.None && await partition.ProveLeadershipAsync(leadership) ? reply : OperationReply.Refused(LeadershipProofs.NotProved(partition.Partition, leadership));
 }

@@ -8,25 +8,29 @@ using GoQueue.Partitions.Schedule;
 
 namespace GoQueue.Broker.Delayed;
 
-/// <summary>Scheduled messages of a partition, in their order.</summary>
-/// <param name="Count">How many wait in all.</param>
-/// <param name="Next">Not before that is anything due that is not among them; the end of time when nothing else waits.</param>
+/// <summary>A range of a partition's scheduled messages, in delivery order.</summary>
+/// <param name="Count">The total number of pending messages.</param>
+/// <param name="Next">A lower bound on the due time of the remaining messages; Never if there are none.</param>
 internal sealed record ScheduleView(IReadOnlyList<ScheduledMessage> Messages, long Count, UnixMillis Next)
 {
     public static readonly UnixMillis Never = new(long.MaxValue);
 
-    /// <summary>When to look again at a message that an open transaction changes, unless its end says so before.</summary>
+    /// <summary>Polling interval for a message blocked by an open transaction. The end of the transaction also triggers a check.</summary>
     private const long HeldMillis = 50;
 
-    /// <summary>The recurring schedules, by their ids, as they were when the messages were looked at.</summary>
+    /// <summary>A snapshot of the recurring schedules by id, taken together with the messages.</summary>
     public required ImmutableSortedDictionary<long, RecurringSchedule> Recurring { get; init; }
 
     /// <summary>
-    /// Looks at what is in memory in a turn, then at the files beside it. What changes meanwhile may be seen or not; a leader that acts on it has the fold watch for changes.
+    /// Reads in-memory entries on the partition loop, then the files outside it. Concurrent changes may be missed, so a leader that
+    /// delivers from the view enables change tracking.
     /// </summary>
-    /// <param name="after">Where to begin, by time; what has been delivered is passed over.</param>
+    /// <param name="after">The time key to start after. Delivered messages are skipped.</param>
     /// <param name="upTo">Messages due later are not read.</param>
-    /// <param name="deliveredAt">Of who delivers, the time: have the fold watch, from the same turn on, and stop before what an open transaction changes: it is not to be delivered yet, nor is anything behind it.</param>
+    /// <param name="deliveredAt">
+    /// The current time, if reading for delivery. Enables change tracking in the same turn, and ends the view before the first message that
+    /// an open transaction changes.
+    /// </param>
     public static async ValueTask<Result<ScheduleView>> ReadAsync(PartitionLoop partition, ITurnScheduler readers, PendingKey after, UnixMillis upTo, int maxMessages, int maxBytes, UnixMillis? deliveredAt = null)
     {
         PendingKey end = ScheduleKeys.EndOf(upTo);
@@ -53,7 +57,7 @@ internal sealed record ScheduleView(IReadOnlyList<ScheduledMessage> Messages, lo
             : refused;
     }
 
-    /// <summary>The message that the offset names; an error when none waits under it.</summary>
+    /// <summary>Finds the pending message with this offset, or returns an error.</summary>
     public static async ValueTask<Result<ScheduledMessage>> FindAsync(PartitionLoop partition, ITurnScheduler readers, Offset id)
     {
         PendingKey after = ScheduleKeys.ById(id, new UnixMillis(-1));
@@ -87,7 +91,7 @@ internal sealed record ScheduleView(IReadOnlyList<ScheduledMessage> Messages, lo
             : NotWaiting(partition, id);
     }
 
-    /// <summary>The message that waits under a schedule key; an error when there is none.</summary>
+    /// <summary>Finds the pending message with this schedule key, or returns an error.</summary>
     public static async ValueTask<Result<ScheduledMessage>> FindAsync(PartitionLoop partition, ITurnScheduler readers, ReadOnlyMemory<byte> scheduleKey)
     {
         long hash = ScheduleKeys.HashOf(scheduleKey.Span);
@@ -149,12 +153,12 @@ internal sealed record ScheduleView(IReadOnlyList<ScheduledMessage> Messages, lo
 
     private readonly record struct InMemory(PendingKey From, PendingKey Last, PendingEntry[] Entries, PendingKey? Next, long Count, ImmutableSortedDictionary<long, RecurringSchedule> Recurring)
     {
-        /// <summary>Of what is in files.</summary>
+        /// <summary>The limits that apply to entries in files.</summary>
         public required PendingLimits Limits { get; init; }
 
         public int Returns { get; init; }
 
-        /// <summary>In ms; not before that is it worth to look again for what is held.</summary>
+        /// <summary>The earliest time, in ms, to recheck blocked messages.</summary>
         public long NotBefore { get; init; }
     }
 }

@@ -1,14 +1,14 @@
 namespace GoQueue.Broker.Delayed;
 
-/// <summary>Work on one thing goes one after the other; which things share a gate is chance.</summary>
+/// <summary>Striped async locks that serialize work per key. Unrelated keys may share a lock.</summary>
 internal sealed class StripedGates
 {
     private const int Count = 64;
 
     private readonly SemaphoreSlim[] gates = [.. Enumerable.Range(0, Count).Select(static _ => new SemaphoreSlim(1, 1))];
 
-    /// <summary>Waits until nobody works on any of these. Everybody takes gates in the same order, so nobody waits for ever.</summary>
-    /// <param name="things">Their numbers, 0 or more.</param>
+    /// <summary>Acquires the locks for all keys, in a fixed order to avoid deadlock.</summary>
+    /// <param name="things">Non-negative keys.</param>
     public async ValueTask<IDisposable> EnterAsync(IEnumerable<long> things)
     {
         SemaphoreSlim[] taken = [.. things.Select(static thing => thing % Count).Distinct().Order().Select(gate => gates[gate])];

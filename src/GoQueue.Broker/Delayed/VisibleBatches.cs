@@ -6,16 +6,18 @@ using GoQueue.Partitions.Schedule;
 
 namespace GoQueue.Broker.Delayed;
 
-/// <summary>Scheduled messages as the batches that make them visible, in their order. Neighbours of one priority share a batch.</summary>
+/// <summary>
+/// Builds the batches that make scheduled messages visible, in order. Adjacent messages with the same priority share a batch.
+/// </summary>
 internal static class VisibleBatches
 {
-    /// <summary>A reader gets a whole batch at least.</summary>
+    /// <summary>Bounded because a fetch returns at least one whole batch.</summary>
     private const int MaxBatchBytes = 256 << 10;
 
     private static readonly byte[] DeliverAt = Encoding.UTF8.GetBytes(DelayHeaders.DeliverAt);
 
-    /// <param name="now">Their timestamp: retention and time to live begin when they can be read.</param>
-    /// <param name="isMarked">They take the messages off the schedule; false only for a bug that tests plant.</param>
+    /// <param name="now">The record timestamp. Retention and TTL start when a message becomes visible.</param>
+    /// <param name="isMarked">Whether the batches remove their messages from the schedule. False only for an injected test bug.</param>
     public static IReadOnlyList<SharedBuffer> Of(IReadOnlyList<ScheduledMessage> messages, UnixMillis now, bool isMarked = true)
     {
         List<SharedBuffer> batches = [];

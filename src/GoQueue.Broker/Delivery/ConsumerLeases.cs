@@ -3,8 +3,12 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Delivery;
 
-/// <summary>How many messages each consumer of a group has leased from all partitions that this node leads, and who waits until it has fewer.</summary>
-/// <remarks>Whoever holds <see cref="GateOf"/> can look and lease in one step. Some consumers share one by chance; it is taken last, below the gates of deliveries.</remarks>
+/// <summary>
+/// Counts each consumer's leased messages across the partitions that this node leads, and tracks polls waiting for a count to drop.
+/// </summary>
+/// <remarks>
+/// Hold <see cref="GateOf"/> to check and lease atomically. The locks are striped. Acquire them last, after the delivery's lock.
+/// </remarks>
 internal sealed class ConsumerLeases
 {
     private const int Gates = 64;
@@ -41,7 +45,10 @@ internal sealed class ConsumerLeases
         }
     }
 
-    /// <summary>False when the consumer has fewer than so many; else the source completes when something of it is settled or taken back, and is to be forgotten after the wait.</summary>
+    /// <summary>
+    /// Returns false if the consumer is below the limit. Otherwise registers the source, which completes when one of its leases ends. Call
+    /// <c>Forget</c> after the wait.
+    /// </summary>
     public bool MustWait(GroupId group, string consumer, int most, TaskCompletionSource changed)
     {
         Shelf shelf = ShelfOf(group, consumer);

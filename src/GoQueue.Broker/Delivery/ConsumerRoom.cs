@@ -4,8 +4,8 @@ using GoQueue.Core;
 namespace GoQueue.Broker.Delivery;
 
 /// <summary>
-/// How many messages one consumer of a shared group may still lease, for the node that serves its polls. Each leader counts what it has leased to the consumer, and is given what the other leaders leave of the
-/// limit: so however the messages are spread, there are never more.
+/// Enforces a shared-group consumer's in-flight limit across leaders, on the node that serves its polls. Each leader counts its own leases
+/// and receives the part of the limit that the other leaders do not use.
 /// </summary>
 internal sealed class ConsumerRoom
 {
@@ -14,10 +14,10 @@ internal sealed class ConsumerRoom
     private int limit;
     private TaskCompletionSource? answered;
 
-    /// <summary>When a poll needed it last.</summary>
+    /// <summary>The timestamp of the last poll.</summary>
     public long UsedAt { get; private set; }
 
-    /// <summary>What the leaders have leased makes up the whole limit.</summary>
+    /// <summary>Whether the consumer has reached its limit.</summary>
     public bool IsFull
     {
         get
@@ -31,7 +31,7 @@ internal sealed class ConsumerRoom
 
     private int Free => LeftBy(null);
 
-    /// <summary>A poll begins. Leaders that are none any more have no leases.</summary>
+    /// <summary>Call at the start of a poll. Drops the counts of nodes that no longer lead a partition.</summary>
     public void Use(int most, IReadOnlyList<ClusterLeader> now, long time)
     {
         lock (gate)
@@ -47,7 +47,7 @@ internal sealed class ConsumerRoom
         }
     }
 
-    /// <summary>Messages that a leader has leased so far as far as this node knows, to be given back to <see cref="Told"/>.</summary>
+    /// <summary>Returns the running total leased from a leader through this node. Pass it to <see cref="Told"/>.</summary>
     public long GotFrom(NodeId leader)
     {
         lock (gate)
@@ -56,8 +56,8 @@ internal sealed class ConsumerRoom
         }
     }
 
-    /// <summary>A leader has said how many messages the consumer has there.</summary>
-    /// <param name="gotBefore">What <see cref="GotFrom"/> answered before it was asked: the number may lack what was leased since then.</param>
+    /// <summary>Records the lease count that a leader reported.</summary>
+    /// <param name="gotBefore">The result of <see cref="GotFrom"/> before the query. The reported count may omit later leases.</param>
     public void Told(NodeId leader, int messages, long gotBefore)
     {
         lock (gate)
@@ -68,7 +68,7 @@ internal sealed class ConsumerRoom
         }
     }
 
-    /// <summary>A leader does not say how many: the last number holds, and may be too high.</summary>
+    /// <summary>Records that a leader did not respond. Its last count is kept and may be too high.</summary>
     public void NotTold(NodeId leader)
     {
         lock (gate)
@@ -77,7 +77,9 @@ internal sealed class ConsumerRoom
         }
     }
 
-    /// <summary>The request as far as there is room for it, until <see cref="Answered"/>; null when the consumer has all it may have.</summary>
+    /// <summary>
+    /// Reserves capacity until <see cref="Answered"/> and returns the request reduced to fit. Returns null if the consumer is at its limit.
+    /// </summary>
     public async ValueTask<LeaseRequest?> TakeAsync(NodeId leader, LeaseRequest request)
     {
         while (true)
@@ -100,11 +102,11 @@ internal sealed class ConsumerRoom
                 other = (answered ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
             }
 
-            await other; // another poll of the consumer has asked for all that is left, and may not get it
+            await other; // another poll reserved the remaining capacity but may not use it
         }
     }
 
-    /// <param name="got">None when there was no answer: what nobody was told of is no work of the consumer.</param>
+    /// <param name="got">Zero if there was no response, because leases that the consumer never received do not count.</param>
     public void Answered(NodeId leader, int asked, int got)
     {
         lock (gate)
@@ -118,7 +120,8 @@ internal sealed class ConsumerRoom
     }
 
     /// <summary>
-    /// With fewer messages there, it is worth asking the leader again. Never while the limit is reached by an old number of it: it would say at once, and again and again, that it has some.
+    /// Returns the lease count below which a leader should wake the poll. Returns 0 while that leader's stale count fills the limit, which
+    /// would otherwise cause a busy loop.
     /// </summary>
     public int LeftTo(NodeId leader)
     {
@@ -151,16 +154,16 @@ internal sealed class ConsumerRoom
 
     private sealed class Leased
     {
-        /// <summary>What the leader has said, without <see cref="Got"/> at that time.</summary>
+        /// <summary>The reported count minus <see cref="Got"/> at the time of the query.</summary>
         public long Before { get; set; }
 
-        /// <summary>Leased through this node, ever.</summary>
+        /// <summary>Total messages leased through this node.</summary>
         public long Got { get; set; }
 
-        /// <summary>It did not answer last.</summary>
+        /// <summary>Whether the last query failed.</summary>
         public bool IsSilent { get; set; }
 
-        /// <summary>Asked for by requests that are under way.</summary>
+        /// <summary>Messages reserved by in-flight requests.</summary>
         public int Asked { get; set; }
 
         public long Most => Before + Got + Asked;

@@ -8,27 +8,27 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Delivery;
 
-/// <summary>A node that leads partitions, and one of them.</summary>
+/// <summary>A leader node and one partition that it leads.</summary>
 internal readonly record struct ClusterLeader(NodeId Node, TopicPartition Partition);
 
 /// <summary>
-/// The limits of consumers whose polls this node serves. Other nodes may serve polls of the same consumer, and it settles messages at any of them: so each poll begins by asking the leaders what they have leased to
-/// it. Where one node leads everything, that one knows by itself.
+/// Holds the in-flight limits of consumers that poll through this node. A consumer may also poll or settle through other nodes, so each
+/// poll first queries the leaders for its lease counts. If one node leads all partitions, that node enforces the limit alone.
 /// </summary>
 internal sealed class ConsumerRooms(IPartitionRoutes routes, IMetadataLog metadata, TimeProvider time)
 {
-    /// <summary>How long the last numbers are kept, for leaders that do not answer.</summary>
+    /// <summary>How long counts are cached for use when a leader is unresponsive.</summary>
     private static readonly TimeSpan Kept = TimeSpan.FromSeconds(30);
 
     /// <summary>How long a poll waits for a leader that recently failed to respond.</summary>
     private static readonly TimeSpan ShortTimeout = TimeSpan.FromMilliseconds(50);
 
     private readonly TroubledPartitions silent = new(time);
-    private readonly Dictionary<(GroupId Group, string Consumer), ConsumerRoom> rooms = []; // under itself
-    private (long Version, ClusterLeader[] Leaders) known = (-1, []); // under the rooms
+    private readonly Dictionary<(GroupId Group, string Consumer), ConsumerRoom> rooms = []; // also its own lock
+    private (long Version, ClusterLeader[] Leaders) known = (-1, []); // guarded by the dictionary above
     private long sweptAt;
 
-    /// <summary>Null when the leader of the partitions needs no help.</summary>
+    /// <summary>Returns the consumer's refreshed limit, or null if a single leader can enforce it.</summary>
     public async ValueTask<ConsumerRoom?> EnterAsync(GroupId group, string consumer, int limit)
     {
         ClusterLeader[] leaders;
@@ -122,7 +122,7 @@ internal sealed class ConsumerRooms(IPartitionRoutes routes, IMetadataLog metada
         {
             if (time.GetElapsedTime(room.UsedAt) >= Kept)
             {
-                rooms.Remove(key); // a request still under way belongs to a poll that has given it up
+                rooms.Remove(key); // any request still in flight belongs to an abandoned poll
             }
         }
     }

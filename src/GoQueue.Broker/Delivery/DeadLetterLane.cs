@@ -8,14 +8,15 @@ using GoQueue.Metadata.Transactions;
 namespace GoQueue.Broker.Delivery;
 
 /// <summary>
-/// Gives messages of one partition up, in transactions one after the other: copies in the dead-letter topic and settlements here. What comes while one is under way shares the next. The transactional
-/// id is that of the partition, so whoever leads it next aborts what was left open and fences a leader that does not know that it is deposed.
+/// Dead-letters one partition's messages in sequential transactions, each of which copies them to the dead-letter topic and settles them.
+/// Requests that arrive during a transaction share the next one. The transactional id derives from the partition, so a new leader aborts
+/// any open transaction and fences the stale leader.
 /// </summary>
 internal sealed class DeadLetterLane(TopicPartition partition, DeadLetters letters, ITransactionRequests transactions, IMetadataLog metadata)
 {
     public const string TransactionalIdPrefix = TransactionName.OwnPrefix + "dead-letters/";
 
-    /// <summary>Nobody is to wait for long behind a leader that died.</summary>
+    /// <summary>Short, so that a dead leader's transaction does not block consumers for long.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     private const int MaxTogether = 100;
@@ -23,9 +24,9 @@ internal sealed class DeadLetterLane(TopicPartition partition, DeadLetters lette
     private readonly string name = $"{TransactionalIdPrefix}{partition.Topic}/{partition.Partition}";
     private readonly Lock gate = new();
     private readonly Queue<Move> waiting = new();
-    private ProducerIdentity current; // of the open transaction; under the gate
+    private ProducerIdentity current; // the open transaction; guarded by gate
     private bool isMoving;
-    private Error whyAborted; // the last one that was; of one mover at a time
+    private Error whyAborted; // cause of the last abort; used by one worker at a time
 
     /// <summary>As <see cref="IDeadLetters.MoveAsync"/>.</summary>
     public async Task<Error> MoveAsync(ILeaderPartition source, TopicImage topic, GivenUp messages)
@@ -47,7 +48,7 @@ internal sealed class DeadLetterLane(TopicPartition partition, DeadLetters lette
         return await mine.Answer.Task;
     }
 
-    /// <summary>Never fails; when it does not work out, the time-out of the transaction does it.</summary>
+    /// <summary>Aborts a transaction left open by the previous leader. Never throws; the transaction timeout is the fallback.</summary>
     public async Task TakeOverAsync(IReadOnlyList<ProducerIdentity> open)
     {
         if (!metadata.Image.Transactions.TryGet(name, out TransactionImage? known) || known.State != TransactionState.Ongoing)
@@ -60,14 +61,14 @@ internal sealed class DeadLetterLane(TopicPartition partition, DeadLetters lette
         {
             if (left == current || !open.Contains(left))
             {
-                return; // of this leadership
+                return; // started by this leader
             }
         }
 
         await transactions.EndAsync(new TransactionReference(name, left), isCommit: false, CancellationToken.None);
     }
 
-    /// <summary>Never fails: whoever waits gets the failure.</summary>
+    /// <summary>Drains the queue. Never throws; errors go to the waiting callers.</summary>
     private async Task MoveAllAsync()
     {
         while (Take() is { Count: > 0 } moves)
@@ -75,7 +76,7 @@ internal sealed class DeadLetterLane(TopicPartition partition, DeadLetters lette
             (Error failed, bool hasTarget) = await TryAsync(moves);
             if (failed.Code != ErrorCode.None && hasTarget && moves.Count > 1 && !ErrorCodes.IsRetriable(failed.Code))
             {
-                foreach (Move move in moves) // it may be the fault of one
+                foreach (Move move in moves) // retry individually, since one request may be the cause
                 {
                     move.Answer.SetResult(move.IsSettling ? failed : (await TryAsync([move])).Error);
                 }
@@ -123,7 +124,8 @@ internal sealed class DeadLetterLane(TopicPartition partition, DeadLetters lette
         Result<TransactionImage> begun = await transactions.BeginAsync(new BeginRequest(name, Timeout, string.Empty) { IsOwn = true }, CancellationToken.None);
         if (!begun.TryGet(out TransactionImage? image, out Error refused))
         {
-            return refused.Code == ErrorCode.ConcurrentTransactions && ErrorCodes.IsRetriable(whyAborted.Code) ? whyAborted : refused; // the same keeps it from ending
+            // the same error prevents the abort from completing
+            return refused.Code == ErrorCode.ConcurrentTransactions && ErrorCodes.IsRetriable(whyAborted.Code) ? whyAborted : refused;
         }
 
         TransactionReference transaction = new(name, new ProducerIdentity(image.ProducerId, image.Epoch));
@@ -132,7 +134,7 @@ internal sealed class DeadLetterLane(TopicPartition partition, DeadLetters lette
             current = transaction.Producer;
         }
 
-        // Both partitions at once, instead of each by its leader.
+        // Register both partitions in one call instead of once per leader.
         Error failed = await transactions.RegisterAsync(transaction, [partition, DeadLetters.PartitionFor(partition, target)], CancellationToken.None);
         for (int i = 0; failed.Code == ErrorCode.None && i < moves.Count; i++)
         {
@@ -146,7 +148,8 @@ internal sealed class DeadLetterLane(TopicPartition partition, DeadLetters lette
             Task aborting = AbortAsync(transaction);
             if (!ErrorCodes.IsRetriable(failed.Code))
             {
-                await aborting; // else a partition that had no room for a letter may have none for the end: the next transaction waits for that
+                // Not awaited for retriable errors: a full partition may also reject the abort marker. The next transaction waits instead.
+                await aborting;
             }
 
             return failed;
@@ -159,7 +162,7 @@ internal sealed class DeadLetterLane(TopicPartition partition, DeadLetters lette
         return failed.Code == ErrorCode.None ? ended.Error : failed;
     }
 
-    /// <summary>Never fails: its time-out does the same.</summary>
+    /// <summary>Aborts the transaction. Never throws; the transaction timeout is the fallback.</summary>
     private async Task AbortAsync(TransactionReference transaction)
     {
         try
@@ -168,13 +171,13 @@ internal sealed class DeadLetterLane(TopicPartition partition, DeadLetters lette
         }
         catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)
         {
-            // this node stops
+            // Shutting down.
         }
     }
 
     private sealed record Move(ILeaderPartition Source, TopicImage Topic, GivenUp Messages, TaskCompletionSource<Error> Answer)
     {
-        /// <summary>What becomes of them is up to the transaction.</summary>
+        /// <summary>Whether settlement has started, so that the transaction decides the outcome.</summary>
         public bool IsSettling { get; private set; }
 
         public async Task<Error> SettleAsync(ProducerIdentity transaction)

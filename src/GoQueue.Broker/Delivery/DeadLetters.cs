@@ -11,10 +11,13 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Delivery;
 
-/// <summary>Moves messages into the dead-letter topic of their topic, which is made on demand with as many partitions. Each partition has a <see cref="DeadLetterLane"/>.</summary>
+/// <summary>
+/// Moves messages to their dead-letter topic, which is created on demand with the same partition count. Uses one
+/// <see cref="DeadLetterLane"/> per partition.
+/// </summary>
 internal sealed class DeadLetters(IMetadataLog metadata, ITopicRequests topics, ITransactionRequests transactions, Func<IPartitionRequests> routes, TimeProvider time) : IDeadLetters
 {
-    /// <summary>What the added headers may take beside a message of the largest size.</summary>
+    /// <summary>Extra bytes allowed for the headers added to a maximum-size message.</summary>
     private const int HeaderRoom = 16 << 10;
 
     private readonly Dictionary<TopicId, Task<Result<TopicImage>>> making = [];
@@ -49,7 +52,8 @@ internal sealed class DeadLetters(IMetadataLog metadata, ITopicRequests topics, 
         Origin origin = new(topic.Name, source.Partition.Partition, messages.Group, run.History.Failures, messages.Reason, UnixMillis.From(time));
         if (source.StableEnd < run.End)
         {
-            // A new leader knows from the log what was rejected before it knows how far the log is committed. Its read would find nothing, as if the messages were gone.
+            // A new leader sees rejections in the log before it knows the high watermark. An empty read would wrongly suggest that the
+            // messages were deleted.
             return new Error(ErrorCode.OffsetNotAvailable, $"partition {source.Partition} cannot be read up to offset {run.End} yet");
         }
 
@@ -59,7 +63,7 @@ internal sealed class DeadLetters(IMetadataLog metadata, ITopicRequests topics, 
             using FetchResult read = await source.FetchAsync(new FetchRequest(source.Partition, next, 1, TimeSpan.Zero), CancellationToken.None);
             if (read.Error.Code == ErrorCode.OffsetOutOfRange || (read.IsOk && read.Slices.Count == 0))
             {
-                return default; // retention was quicker
+                return default; // already deleted by retention
             }
 
             if (!read.IsOk)
@@ -92,7 +96,10 @@ internal sealed class DeadLetters(IMetadataLog metadata, ITopicRequests topics, 
     private DeadLetterLane LaneOf(TopicPartition partition) =>
         lanes.GetOrAdd(partition, static (id, parts) => new DeadLetterLane(id, parts.Letters, parts.Transactions, parts.Metadata), (Letters: this, Transactions: transactions, Metadata: metadata));
 
-    /// <summary>A topic can be found a moment before it takes messages: who comes while it is made waits for who makes it.</summary>
+    /// <summary>
+    /// Gets or creates the dead-letter topic. Concurrent callers await the creation, because a topic is visible shortly before it accepts
+    /// messages.
+    /// </summary>
     internal async ValueTask<Result<TopicImage>> DemandAsync(TopicImage source)
     {
         string name = DeadLetterTopic.Of(source.Name);
@@ -130,14 +137,14 @@ internal sealed class DeadLetters(IMetadataLog metadata, ITopicRequests topics, 
             ReplicationFactor = source.Settings.ReplicationFactor,
             MinInSyncReplicas = source.Settings.MinInSyncReplicas,
             MaxMessageBytes = Math.Min(source.Settings.MaxMessageBytes + HeaderRoom, TopicSettings.LargestMessageBytes),
-            Tracing = new TraceSampling(TraceSampling.All, IsFlagged: false), // all that is here has failed
+            Tracing = new TraceSampling(TraceSampling.All, IsFlagged: false), // every message in this topic has failed
         };
         CreateTopic request = new(name, source.Partitions.Count, settings) { Creator = source.Creator, IsForDeadLettering = true };
         Result<TopicImage> made = await topics.CreateAsync(request, CancellationToken.None);
         return made.Error.Code == ErrorCode.TopicAlreadyExists ? topics.Describe(name) : made;
     }
 
-    /// <summary>A batch for each message, so that the largest fits.</summary>
+    /// <summary>Builds one batch per message, so that a maximum-size message fits.</summary>
     private static List<SharedBuffer> Copies(FetchResult read, Offset from, MessageRun run, Origin origin, int maxBytes, ProducerIdentity transaction)
     {
         List<SharedBuffer> copies = [];
@@ -178,7 +185,7 @@ internal sealed class DeadLetters(IMetadataLog metadata, ITopicRequests topics, 
             foreach (RecordHeaderView header in record.Headers)
             {
                 string key = Encoding.UTF8.GetString(header.Key);
-                if (key != RecordTtl.HeaderName) // a dead letter is kept until somebody has looked at it
+                if (key != RecordTtl.HeaderName) // drop the TTL so that the message remains available for inspection
                 {
                     headers.Add(new RecordHeader(key, header.Value.ToArray(), header.ValueIsNull));
                 }
@@ -186,7 +193,7 @@ internal sealed class DeadLetters(IMetadataLog metadata, ITopicRequests topics, 
 
             Add(headers, "goqueue-dlq-reason", Reason);
             Add(headers, "goqueue-dlq-attempts", Attempts.ToString());
-            Add(headers, "goqueue-dlq-group", TenantName.Own(Group)); // readers know nothing of their tenant
+            Add(headers, "goqueue-dlq-group", TenantName.Own(Group)); // consumers see names without the tenant prefix
             Add(headers, "goqueue-dlq-source", $"{TenantName.Own(Topic)}/{Partition}/{record.Offset}");
             Add(headers, "goqueue-dlq-published", record.Timestamp.ToString());
             return [.. headers];

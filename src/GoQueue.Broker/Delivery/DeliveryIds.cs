@@ -3,8 +3,8 @@ using System.Security.Cryptography;
 
 namespace GoQueue.Broker.Delivery;
 
-/// <summary>Ids of deliveries: they name one, and nobody who was not told can guess them. One hash for each poll.</summary>
-/// <param name="secret">Random, never told.</param>
+/// <summary>Generates unique, unguessable delivery ids, at the cost of one hash per poll.</summary>
+/// <param name="secret">A random value that is never disclosed.</param>
 internal sealed class DeliveryIds(Guid secret)
 {
     private long count;

@@ -3,7 +3,7 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Broker.Delivery;
 
-/// <summary>Instruments of consumer groups at the leaders of this node. Called per poll or settlement, never per message.</summary>
+/// <summary>Consumer group metrics for the partitions that this node leads. Updated per poll or settlement, never per message.</summary>
 internal sealed class DeliveryMetrics : IDisposable
 {
     private static readonly KeyValuePair<string, object?>[] LaneTags = [.. Enum.GetValues<PriorityLane>().Select(static lane => new KeyValuePair<string, object?>("priority", lane.ToString().ToLowerInvariant()))];
@@ -41,12 +41,12 @@ internal sealed class DeliveryMetrics : IDisposable
             "goqueue.groups.lag.messages", () => Lag, null, "Consumer lag of a group in a topic. Sum it over all nodes.");
     }
 
-    /// <summary>Leased now, by lane.</summary>
+    /// <summary>Registers the gauge of leased messages by priority.</summary>
     public void ObserveInFlight(Func<PriorityLane, long> inFlightIn) => meter.CreateObservableGauge(
         "goqueue.priority.in.flight", () => LaneTags.Select((tag, lane) => new Measurement<long>(inFlightIn((PriorityLane)lane), tag)), null,
             "Messages currently leased from the partitions that this node leads, by priority.");
 
-    /// <summary>As last counted.</summary>
+    /// <summary>The most recently measured consumer lag.</summary>
     public IReadOnlyList<Measurement<long>> Lag { get; set; } = [];
 
     /// <param name="byLane">The messages by lane number.</param>

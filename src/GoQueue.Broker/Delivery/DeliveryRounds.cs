@@ -5,7 +5,8 @@ using GoQueue.Core;
 namespace GoQueue.Broker.Delivery;
 
 /// <summary>
-/// Takes back leases whose time is over though nobody asks for messages, so that what fails for good reaches the dead letters; and tells coordinators of transactions that stay open.
+/// Periodically expires leases, so that messages are dead-lettered even when no consumer polls. Also reports long-open transactions to
+/// their coordinators.
 /// </summary>
 internal sealed class DeliveryRounds(BrokerEnvironment environment, PartitionTable partitions, DeliveryTable deliveries, TransactionTable transactions)
 {
@@ -24,7 +25,7 @@ internal sealed class DeliveryRounds(BrokerEnvironment environment, PartitionTab
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // the end is asked for
+            // Shutting down.
         }
     }
 

@@ -8,7 +8,7 @@ using GoQueue.Replication;
 
 namespace GoQueue.Broker.Delivery;
 
-/// <summary>What deliveries take from the node.</summary>
+/// <summary>The node services that group deliveries depend on.</summary>
 internal sealed class DeliveryServices(IMetadataLog metadata, BrokerEnvironment environment, IDeadLetters deadLetters, SplitParents parents, ReplicaOptions options)
 {
     public TimeProvider Time => environment.Time;
@@ -28,11 +28,13 @@ internal sealed class DeliveryServices(IMetadataLog metadata, BrokerEnvironment 
 
     public TimeSpan VisibilityOf(TopicSettings topic) => TimeSpan.FromMilliseconds(topic.VisibilityMillis);
 
-    /// <summary>Failures after which a message is over. Of dead letters there is no such number: there is nowhere else to keep them.</summary>
+    /// <summary>
+    /// Returns the failure count at which redelivery stops. Unlimited in dead-letter topics, which have no further destination.
+    /// </summary>
     public int MaxFailuresOf(ILeaderPartition partition) =>
         metadata.Image.TryGetTopic(partition.Partition.Topic, out TopicImage? topic) && DeadLetterTopic.IsOne(topic.Name) ? int.MaxValue : partition.Topic.MaxAttempts;
 
-    /// <summary>What is settled behind the start of a cursor that a leadership begins with.</summary>
+    /// <summary>Returns the settled ranges above the committed offset that a new leader starts with.</summary>
     public IReadOnlyList<OffsetRange> SettledOf(GroupCursor cursor) => options.Has(DeliberateBugs.ForgetSettledMessages) ? [] : cursor.Settled;
 
     public void TellRefusedLetters(TopicPartition partition, string group, Error why)

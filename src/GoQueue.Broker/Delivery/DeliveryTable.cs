@@ -12,12 +12,12 @@ using GoQueue.Partitions.Cursors;
 namespace GoQueue.Broker.Delivery;
 
 /// <summary>
-/// The operations of groups at the leaders of this node, and the deliveries under way. A delivery belongs to one leadership; the first request after a
-/// change begins another one with what the partition's log says.
+/// Handles group operations and holds the active deliveries for the partitions that this node leads. A delivery lasts one leader epoch; the
+/// first request in a new epoch rebuilds it from the partition state.
 /// </summary>
 internal sealed class DeliveryTable(DeliveryServices services)
 {
-    /// <summary>How often a poll looks again whether a group has done what lies before an added partition.</summary>
+    /// <summary>How often a poll rechecks whether the group has finished the parents of an added partition.</summary>
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(250);
 
     private static readonly Offset NeverReached = new(long.MaxValue);
@@ -27,13 +27,13 @@ internal sealed class DeliveryTable(DeliveryServices services)
     /// <summary>Messages that are leased from partitions led here.</summary>
     public long InFlight => deliveries.Values.Sum(delivery => (long)delivery.InFlight);
 
-    /// <summary>Those of them that have a priority.</summary>
+    /// <summary>Returns the number of leased messages with the given priority.</summary>
     public long InFlightIn(PriorityLane lane) => deliveries.Values.Sum(delivery => (long)delivery.InFlightIn(lane));
 
     /// <summary>Messages that wait for an earlier one of their key, in groups that keep the order of keys.</summary>
     public long Held => deliveries.Values.Sum(delivery => (long)delivery.Held);
 
-    /// <summary>Leases have run out, and what becomes of their messages is not settled yet.</summary>
+    /// <summary>Whether expired leases are still being processed.</summary>
     public bool IsExpiring => deliveries.Values.Any(static delivery => delivery.IsExpiring);
 
     public void AddOperations(OperationTable operations)
@@ -72,19 +72,20 @@ internal sealed class DeliveryTable(DeliveryServices services)
             LaneTable.DescribeAsync(call.Partition, group => deliveries.GetValueOrDefault((call.Partition.Partition, group))));
     }
 
-    /// <summary>Where a poll over several partitions begins, of those that this node leads: at the lowest number.</summary>
+    /// <summary>Returns the partition's urgency rank. Polls visit local leaders with lower ranks first.</summary>
     public int RankOf(ILeaderPartition partition, GroupId group) =>
         partition.LeadingEpoch == LeaderEpoch.None ? LaneTable.UsualRank
         : deliveries.TryGetValue((partition.Partition, group), out GroupDelivery? delivery) ? delivery.Rank()
         : LaneTable.RankOf(partition, _ => partition.LogStart);
 
-    /// <summary>A transaction that had a say in what the group has done here has ended.</summary>
+    /// <summary>Applies the outcome of a finished transaction that affected the group in this partition.</summary>
     public Task DecideAsync(TopicPartition partition, GroupId group) => deliveries.TryGetValue((partition, group), out GroupDelivery? delivery) ? delivery.DecideAsync() : Task.CompletedTask;
 
-    /// <summary>Time went by: forgets deliveries of leaderships that are over.</summary>
+    /// <summary>Drops deliveries from past leader epochs and ticks the others.</summary>
     public void Sweep(Func<TopicPartition, LeaderEpoch> leadershipOf)
     {
-        foreach (((TopicPartition partition, GroupId group) key, GroupDelivery delivery) in deliveries.ToArray().OrderBy(static delivery => delivery.Key)) // the same in every run of the simulator
+        // sorted for deterministic simulation
+        foreach (((TopicPartition partition, GroupId group) key, GroupDelivery delivery) in deliveries.ToArray().OrderBy(static delivery => delivery.Key))
         {
             if (leadershipOf(key.partition) != delivery.Leadership)
             {
@@ -128,7 +129,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
                 return new LeaseReply(UnixMillis.None, []).ToReply([]);
             }
 
-            Drop((partition.Partition, request.Group), delivery); // it began with what was not decided
+            Drop((partition.Partition, request.Group), delivery); // it was loaded while transactions were still open
             return await LeaseAsync(partition, request);
         }
 
@@ -140,7 +141,9 @@ internal sealed class DeliveryTable(DeliveryServices services)
         return !request.KeepsOrder || delivery.MayBegin ? await delivery.LeaseAsync(request) : new LeaseReply(UnixMillis.None, []).ToReply([]);
     }
 
-    /// <summary>Answers what is committed: a settlement that is told and then lost would let the group go on too early.</summary>
+    /// <summary>
+    /// Counts unsettled messages from committed state only. A reported settlement that is later lost would let the group advance too early.
+    /// </summary>
     private static async ValueTask<OperationReply> CountAsync(ILeaderPartition partition, UnsettledQuestion question, CancellationToken cancellationToken)
     {
         LeaderEpoch leadership = partition.LeadingEpoch;
@@ -174,7 +177,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
             outcomes = await delivery.SettleAsync(order, transaction);
         }
 
-        // Nothing was done. Deposed without knowing it, this node does not know the leases of the one that leads.
+        // Nothing was settled. Confirm leadership, because a stale leader does not know its successor's leases.
         bool knowsNone = refused.Code == ErrorCode.UnknownGroup || (delivery is not null && outcomes.All(static outcome => outcome.Error.Code is ErrorCode.UnknownReceipt or ErrorCode.LeaseExpired));
         return knowsNone && !await partition.ProveLeadershipAsync(leadership) ? OperationReply.Refused(LeadershipProofs.NotProved(partition.Partition, leadership))
             : delivery is null ? OperationReply.Refused(refused)
@@ -207,7 +210,9 @@ internal sealed class DeliveryTable(DeliveryServices services)
         return await partition.ProveLeadershipAsync(leadership) ? reply : OperationReply.Refused(LeadershipProofs.NotProved(partition.Partition, leadership));
     }
 
-    /// <summary>For a group that has not read here: everything is before it, unless it begins at the end, which the asking node knows.</summary>
+    /// <summary>
+    /// Describes a group with no offset here, counting all messages as lag. The caller adjusts for groups that start at the latest offset.
+    /// </summary>
     private static async ValueTask<OperationReply> DescribeUnreadAsync(ILeaderPartition partition, CancellationToken cancellationToken)
     {
         Offset start = partition.LogStart;
@@ -255,7 +260,8 @@ internal sealed class DeliveryTable(DeliveryServices services)
             delivery.ReturnLeases();
         }
 
-        return opened.IsOk || refused.Code == ErrorCode.UnknownGroup ? OperationReply.Of(default) : OperationReply.Refused(refused); // who has not read here has leased nothing
+        // an unknown group has no leases
+        return opened.IsOk || refused.Code == ErrorCode.UnknownGroup ? OperationReply.Of(default) : OperationReply.Refused(refused);
     }
 
     private async ValueTask<OperationReply> ForgetAsync(ILeaderPartition partition, GroupId group)
@@ -266,8 +272,8 @@ internal sealed class DeliveryTable(DeliveryServices services)
         return forgotten.IsOk ? OperationReply.Of(default) : OperationReply.Refused(forgotten.Error);
     }
 
-    /// <param name="start">Where the group begins if it never read here; null: then it is not known here.</param>
-    /// <param name="order">Null for who leases nothing: then it does not matter.</param>
+    /// <param name="start">The start position if the group has no offset here. If null, such a group is reported as unknown.</param>
+    /// <param name="order">Null if the caller leases nothing, so that ordering is irrelevant.</param>
     private async ValueTask<Result<GroupDelivery>> OpenAsync(ILeaderPartition partition, GroupId group, GroupStart? start, int epoch, GroupOrder? order = null)
     {
         LeaderEpoch leadership = partition.LeadingEpoch;
@@ -289,9 +295,10 @@ internal sealed class DeliveryTable(DeliveryServices services)
             return refused;
         }
 
-        // Two first requests may come together; both loaded the same, and one of the two is used.
+        // Concurrent first requests load identical state; only one result is kept.
         found.Leases.Counted = (consumer, change) => services.Consumers.Add(group, consumer, change);
-        GroupDelivery fresh = new(group, found.Leases, partition, leadership, services) { Before = found.Before, MayBegin = found.Leases.Next > partition.LogStart }; // who has begun need not ask again
+        // no parent check once the group has started
+        GroupDelivery fresh = new(group, found.Leases, partition, leadership, services) { Before = found.Before, MayBegin = found.Leases.Next > partition.LogStart };
         GroupDelivery? replaced = null;
         GroupDelivery used = deliveries.AddOrUpdate(key, fresh, (_, other) => (replaced = Fits(other) || other.Leadership > leadership ? null : other) is null ? other : fresh);
         replaced?.Abandon();
@@ -301,7 +308,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
             ? used
             : new Error(ErrorCode.NotLeader, $"leader epoch {leadership} of partition {partition.Partition} has ended");
 
-        // One that was opened to settle or to describe may not know of the order, and has leased nothing.
+        // A delivery opened to settle or describe may have the wrong ordering mode, but holds no leases.
         bool Fits(GroupDelivery delivery) => delivery.Leadership == leadership && (order is null || delivery.IsOrdered == isOrdered);
     }
 
@@ -330,6 +337,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
 
         Offset first = start == GroupStart.Latest ? partition.StableEnd : partition.LogStart;
         PublishReceipt opened = await partition.AppendStateAsync(CursorRecords.Opened(group, first, epoch, wall), leadership);
-        return opened.IsOk ? await LoadAsync(partition, group, null, epoch, leadership, isOrdered) : opened.Error; // another first request may have been quicker
+        // a concurrent request may have created the cursor first
+        return opened.IsOk ? await LoadAsync(partition, group, null, epoch, leadership, isOrdered) : opened.Error;
     }
 }

@@ -9,26 +9,29 @@ using GoQueue.Partitions.Cursors;
 namespace GoQueue.Broker.Delivery;
 
 /// <summary>
-/// Finding messages by priority, for groups that keep no order (P8). While all that is left to look at is normal and has no fairness keys, the order of the log is that of the only lane, and nothing
-/// here is used.
+/// Priority-based selection for unordered groups (P8). Unused while all remaining messages have normal priority and no fairness key,
+/// because log order then suffices.
 /// </summary>
 internal sealed partial class GroupDelivery
 {
-    /// <summary>Settled ranges behind the start of a cursor that lanes may leave; each is kept in memory and in snapshots on every replica.</summary>
+    /// <summary>
+    /// Limit on the settled ranges that priority delivery leaves above the committed offset. Every replica keeps them in memory and in
+    /// snapshots.
+    /// </summary>
     private const int MaxSettledAhead = 100_000;
 
-    /// <summary>Bytes that one look ahead reads.</summary>
+    /// <summary>Bytes per look-ahead read.</summary>
     private const int LookAheadBytes = 256 << 10;
 
-    /// <summary>Looks ahead in one poll, and those of them for more customers than are known.</summary>
+    /// <summary>Maximum look-ahead reads per poll, and how many of them may search for more fairness keys.</summary>
     private const int MaxLooks = 8;
     private const int MaxLooksForOthers = 4;
 
-    /// <summary>Messages of a lane often stand near each other: one read brings several.</summary>
+    /// <summary>Minimum read size. Messages of a lane tend to cluster, so one read finds several.</summary>
     private const int SmallestRead = 32 << 10;
 
-    private readonly LaneRates rates = new(); // under the gate
-    private LaneQueues? lanes; // under the gate; null while the log's order is good
+    private readonly LaneRates rates = new(); // guarded by gate
+    private LaneQueues? lanes; // guarded by gate; null while log order suffices
     private bool isMeasuring;
 
     public int InFlightIn(PriorityLane lane)
@@ -39,7 +42,7 @@ internal sealed partial class GroupDelivery
         }
     }
 
-    /// <summary>Where a poll over several partitions begins: at the lowest number.</summary>
+    /// <summary>Returns the partition's urgency rank. Polls visit lower ranks first.</summary>
     public int Rank()
     {
         lock (gate)
@@ -48,7 +51,7 @@ internal sealed partial class GroupDelivery
         }
     }
 
-    /// <param name="unsettled">Messages of the lane that are not done.</param>
+    /// <param name="unsettled">The number of unsettled messages in the lane.</param>
     public LaneFigures FiguresOf(PriorityLane lane, long unsettled)
     {
         lock (gate)
@@ -62,7 +65,7 @@ internal sealed partial class GroupDelivery
     private bool IgnoresPriorities(LeaseRequest request) =>
         request.KeepsOrder || !partition.Lanes.IsUsed || (lanes is null && services.MayBeRedrive(partition.Partition.Topic, group));
 
-    /// <summary>Whether messages go by priority now.</summary>
+    /// <summary>Returns whether messages are currently delivered by priority.</summary>
     private bool IsByLane(LeaseRequest request)
     {
         if (IgnoresPriorities(request))
@@ -81,11 +84,11 @@ internal sealed partial class GroupDelivery
         }
     }
 
-    /// <summary>Whether the next message may be leased because it is the next one of the log. Under the gate.</summary>
+    /// <summary>Returns whether the next message can be leased in log order. The caller holds <c>gate</c>.</summary>
     private bool IsLogOrderGood(LeaseRequest request) =>
         IgnoresPriorities(request) || (lanes is null && partition.Lanes.EndOfPlain(leases.Next, NeverReached) > leases.Next);
 
-    /// <summary>How far that is so. Under the gate.</summary>
+    /// <summary>Returns the end of the range that can be leased in log order. The caller holds <c>gate</c>.</summary>
     private Offset EndOfPlain(Offset end) => lanes is null ? partition.Lanes.EndOfPlain(leases.Next, end) : leases.Next;
 
     private async ValueTask<Error> LeaseByLaneAsync(Poll poll)
@@ -113,7 +116,7 @@ internal sealed partial class GroupDelivery
         return error;
     }
 
-    /// <summary>Puts what is to be delivered again back into its lane (P4).</summary>
+    /// <summary>Returns messages awaiting redelivery to their lanes (P4).</summary>
     private async ValueTask<Error> SortReturnedAsync()
     {
         for (int reads = 0; reads < MaxReads; reads++)
@@ -155,7 +158,7 @@ internal sealed partial class GroupDelivery
         return default;
     }
 
-    /// <summary>Reads on for lanes that have nothing in memory, and for customers that others hide.</summary>
+    /// <summary>Reads ahead to refill empty lanes and to discover more fairness keys.</summary>
     private async ValueTask<Error> LookAheadAsync()
     {
         for (int looks = 0; looks < MaxLooks; looks++)
@@ -163,7 +166,7 @@ internal sealed partial class GroupDelivery
             Offset from;
             lock (gate)
             {
-                lanes?.PassTo(partition.LogStart); // what retention took before anybody read it
+                lanes?.PassTo(partition.LogStart); // skip unread messages deleted by retention
                 if (lanes is null || !lanes.TryLookAhead(partition.Lanes, partition.StableEnd, isForOthers: looks < MaxLooksForOthers, out from))
                 {
                     leases.PassTo(lanes?.Next ?? leases.Next);
@@ -174,7 +177,7 @@ internal sealed partial class GroupDelivery
             using FetchResult read = await partition.FetchAsync(new FetchRequest(partition.Partition, from, LookAheadBytes, TimeSpan.Zero), CancellationToken.None);
             if (read.Error.Code == ErrorCode.OffsetOutOfRange)
             {
-                continue; // retired while it was asked for
+                continue; // deleted by retention during the read
             }
 
             if (!read.IsOk || read.Slices.Count == 0)
@@ -191,7 +194,7 @@ internal sealed partial class GroupDelivery
         return default;
     }
 
-    /// <summary>Leases what was chosen, in offset order; what does not fit any more waits on.</summary>
+    /// <summary>Leases the chosen messages in offset order and requeues those that no longer fit.</summary>
     private async ValueTask<Error> LeaseChosenAsync(Poll poll, List<FoundRun> chosen)
     {
         int at = 0;
@@ -237,7 +240,7 @@ internal sealed partial class GroupDelivery
         return default;
     }
 
-    /// <summary>Looks now and then into how many pieces deliveries by priority have cut what is settled.</summary>
+    /// <summary>Periodically measures how much priority delivery has fragmented the settled ranges.</summary>
     private void MeasureSettledAhead()
     {
         if (lanes is not null && !Interlocked.Exchange(ref isMeasuring, true))

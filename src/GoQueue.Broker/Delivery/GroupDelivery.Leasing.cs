@@ -26,7 +26,7 @@ internal sealed partial class GroupDelivery
                     {
                         Lease(poll, run);
                         leased = run.First;
-                        reads--; // it cost none
+                        reads--; // no read was needed
                         continue;
                     }
                 }
@@ -47,7 +47,7 @@ internal sealed partial class GroupDelivery
                 }
             }
 
-            // What the answer does not reach waits on; what it has passed over and does not hold is gone (compacted, expired), and settled with that.
+            // Requeue messages beyond the read. Messages missing within its range were compacted or expired, and count as settled.
             Offset reached = read.IsOk ? Offset.Min(read.NextOffset, run.End) : Offset.Min(Offset.Max(run.First, partition.LogStart), run.End);
             if (reached < run.End)
             {
@@ -73,7 +73,7 @@ internal sealed partial class GroupDelivery
             int bytes;
             lock (gate)
             {
-                leases.PassTo(partition.LogStart); // what retention took before anybody read it
+                leases.PassTo(partition.LogStart); // skip unread messages deleted by retention
                 if (RoomFor(poll) <= 0 || leases.Next == partition.StableEnd || !leases.MayLookFurther || !IsLogOrderGood(poll.Request))
                 {
                     return default;
@@ -86,7 +86,7 @@ internal sealed partial class GroupDelivery
             using FetchResult read = await partition.FetchAsync(new FetchRequest(partition.Partition, from, bytes, TimeSpan.Zero), CancellationToken.None);
             if (read.Error.Code == ErrorCode.OffsetOutOfRange)
             {
-                continue; // retired while it was asked for
+                continue; // deleted by retention during the read
             }
 
             if (!read.IsOk || read.Slices.Count == 0)
@@ -109,7 +109,7 @@ internal sealed partial class GroupDelivery
         return default;
     }
 
-    /// <summary>Leases what nobody else has taken of a read since it was asked for.</summary>
+    /// <summary>Leases the fetched messages that no concurrent poll has taken.</summary>
     private bool LeaseNext(Poll poll, FetchResult read)
     {
         lock (gate)
@@ -143,8 +143,8 @@ internal sealed partial class GroupDelivery
         }
     }
 
-    /// <summary>Leases the messages of a range as far as they fit; answers how far it came.</summary>
-    /// <param name="known">Null when nobody has looked at them.</param>
+    /// <summary>Leases as much of the range as fits and returns the offset reached.</summary>
+    /// <param name="known">Null for messages scanned for the first time.</param>
     private Offset LeaseUnderGate(Poll poll, IReadOnlyList<BufferSlice> slices, Offset from, Offset upTo, History? known)
     {
         lock (services.Consumers.GateOf(group, poll.Request.Consumer)) // another partition may lease to the same consumer now
@@ -190,21 +190,22 @@ internal sealed partial class GroupDelivery
     }
 
     /// <summary>
-    /// What has to be read for so many messages, going by those before: reading all that the answer may hold, for the few that still fit, was most of the work of a poll. Where keys have an
-    /// order, most of what is found may have to wait.
+    /// Estimates the read size from recent message sizes; reading the full response limit would dominate the cost of a poll. Key-ordered
+    /// groups do read the limit, because most messages may be blocked.
     /// </summary>
     private int BytesFor(int messages, Poll poll) => leases.IsOrdered ? poll.BytesLeft : (int)Math.Clamp(messages * bytesPerMessage * 1.1, 1, poll.BytesLeft);
 
     private int RoomFor(Poll poll) => Math.Min(poll.Room, poll.Request.MaxInFlight - services.Consumers.CountOf(group, poll.Request.Consumer));
 
-    /// <summary>Nobody was told of these leases.</summary>
+    /// <summary>Releases leases that were never sent to the consumer.</summary>
     private void GiveBack(Poll poll)
     {
         lock (gate)
         {
             foreach (LeasedRange lease in poll.Leases)
             {
-                if (leases.Take(lease.Delivery, lease.First, lease.Count, TimeSpan.Zero).TryGet(out MessageRun run, out _)) // however long it took
+                // even if the lease has expired
+                if (leases.Take(lease.Delivery, lease.First, lease.Count, TimeSpan.Zero).TryGet(out MessageRun run, out _))
                 {
                     leases.Wait(run, Now);
                 }

@@ -6,15 +6,15 @@ using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Delivery;
 
-/// <summary>What the group has done with single messages, for people who look for one.</summary>
+/// <summary>Reports the group's state for individual messages, for inspection tools.</summary>
 internal sealed partial class GroupDelivery
 {
-    /// <summary>Of each kind in one answer.</summary>
+    /// <summary>Maximum ranges of each kind per response.</summary>
     private const int MaxRanges = 1000;
 
     private static readonly IReadOnlyList<MessagesInWork> Nothing = [];
 
-    /// <param name="delivery">Null when the group gets nothing from here now.</param>
+    /// <param name="delivery">Null if the group has no active delivery here.</param>
     public static async ValueTask<OperationReply> DescribeAsync(ILeaderPartition partition, MessagesQuestion question, GroupDelivery? delivery)
     {
         Result<GroupMessages> seen = await partition.InspectAsync(state => state.Cursors.TryGet(question.Group, out GroupCursor? cursor)

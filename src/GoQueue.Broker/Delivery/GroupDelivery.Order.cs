@@ -4,10 +4,13 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Broker.Delivery;
 
-/// <summary>Finding messages for a group that keeps the order of each key: only here the records of a batch are looked at.</summary>
+/// <summary>Selection for key-ordered groups, which must decode the records of each batch.</summary>
 internal sealed partial class GroupDelivery
 {
-    /// <summary>Leases what the scan finds, as far as it fits and no earlier message of its key is at work elsewhere; answers how far it came. Under the gate.</summary>
+    /// <summary>
+    /// Leases scanned messages that fit and whose key is not in flight in another delivery. Returns the offset reached. The caller holds
+    /// <c>gate</c>.
+    /// </summary>
     private Offset LeaseInOrder(Poll poll, IReadOnlyList<BufferSlice> slices, Offset from, Offset upTo)
     {
         MessageRun leased = default;
@@ -56,7 +59,7 @@ internal sealed partial class GroupDelivery
         return upTo;
     }
 
-    /// <summary>Leases what comes behind a message in its key, as far as the read has it; answers the last.</summary>
+    /// <summary>Leases subsequent messages with the same key from this read. Returns the last leased offset.</summary>
     private Offset LeaseFollowers(Poll poll, FetchResult read, Offset leased)
     {
         while (TryFollow(poll, leased, read.NextOffset, out MessageRun next) && Lease(poll, read.Slices, next.First, next.End, next.History) > 0)

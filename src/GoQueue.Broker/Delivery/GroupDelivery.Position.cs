@@ -6,20 +6,22 @@ using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Delivery;
 
-/// <summary>Positions: commits by offset, and where the group stands.</summary>
+/// <summary>Offset commits and position queries.</summary>
 internal sealed partial class GroupDelivery
 {
     private static readonly TimeSpan CommitWait = TimeSpan.FromSeconds(1);
 
-    private readonly List<Task> commits = []; // under way, under the gate
+    private readonly List<Task> commits = []; // in flight; guarded by gate
 
-    /// <summary>None when committed. After a reset this object is not to be used again: the next one begins with what the log says.</summary>
-    /// <param name="transaction">Null: at once.</param>
+    /// <summary>
+    /// Commits or resets the offset; returns None on success. Discard this object after a reset and reload it from the partition state.
+    /// </summary>
+    /// <param name="transaction">Null applies the commit immediately.</param>
     public async ValueTask<Error> CommitAsync(PositionOrder order, ProducerIdentity? transaction)
     {
         if (order.IsReset)
         {
-            // No commit of an owner before comes behind the reset.
+            // Fence the previous owner so that none of its commits follows the reset.
             return await TakeEpochAsync(order.Epoch) is { Code: not (ErrorCode.None or ErrorCode.FencedMember) } unproved ? unproved : await StoreAsync(order, transaction);
         }
 
@@ -53,7 +55,8 @@ internal sealed partial class GroupDelivery
     {
         if (order.Next > partition.HighWatermark)
         {
-            // A new leader may know less than what the consumer has read (R8), and one that was deposed does: only an end that is proved refuses for good.
+            // A new leader's high watermark may be below what the consumer has read (R8), as may a stale leader's. Reject permanently only
+            // against a confirmed end offset.
             Result<PartitionOffsets> range = await partition.OffsetsAsync(CancellationToken.None);
             if (!range.TryGet(out PartitionOffsets offsets, out Error unsure))
             {
@@ -109,7 +112,7 @@ internal sealed partial class GroupDelivery
 
         GroupPosition position = found.Position;
 
-        // The fold runs ahead of what is committed: a commit that is told and then lost would have gone back.
+        // Partition state includes uncommitted records. Wait for replication so that a reported offset cannot regress.
         Offset folded = partition.LogEnd;
         if (partition.HighWatermark < folded)
         {
@@ -138,7 +141,7 @@ internal sealed partial class GroupDelivery
         }
     }
 
-    /// <summary>Timestamp of the first message at or behind the offset; none when there is none.</summary>
+    /// <summary>Returns the timestamp of the first message at or after the offset, or None.</summary>
     public static async ValueTask<UnixMillis> TimeOfAsync(ILeaderPartition partition, Offset offset, CancellationToken cancellationToken)
     {
         for (int reads = 0; reads < MaxReads; reads++)

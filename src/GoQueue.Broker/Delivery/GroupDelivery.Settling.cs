@@ -8,11 +8,11 @@ using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Delivery;
 
-/// <summary>What becomes of leased messages.</summary>
+/// <summary>Settlement and expiry of leased messages.</summary>
 internal sealed partial class GroupDelivery
 {
     private readonly RefusedLetters refusedLetters = new();
-    private int expiring; // under the gate: how often messages are being given back or up whose leases ran out
+    private int expiring; // running tasks that handle expired leases; guarded by gate
 
     public bool IsExpiring
     {
@@ -25,8 +25,10 @@ internal sealed partial class GroupDelivery
         }
     }
 
-    /// <summary>One outcome for each receipt. What did not hold is leased or delivered again; nothing is lost.</summary>
-    /// <param name="transaction">Null: at once.</param>
+    /// <summary>
+    /// Settles messages and returns one outcome per receipt. If settlement fails, the message stays leased or is redelivered.
+    /// </summary>
+    /// <param name="transaction">Null settles immediately.</param>
     public async ValueTask<IReadOnlyList<SettleOutcome>> SettleAsync(SettleOrder order, ProducerIdentity? transaction)
     {
         SettleOutcome[] outcomes = new SettleOutcome[order.Receipts.Count];
@@ -42,7 +44,7 @@ internal sealed partial class GroupDelivery
             return outcomes;
         }
 
-        // One answer for each kind of end: what may be tried again, and what is over.
+        // Handle retriable and terminal messages separately, each with its own outcome.
         int maxFailures = services.MaxFailuresOf(partition);
         List<Taken> over = order.Settlement == Settlement.Return ? taken.FindAll(one => one.Run.History.Failures + 1 >= maxFailures) : order.Settlement is Settlement.Reject or Settlement.Expire ? taken : [];
         List<Taken> again = order.Settlement == Settlement.Return ? taken.FindAll(one => one.Run.History.Failures + 1 < maxFailures) : [];
@@ -104,7 +106,7 @@ internal sealed partial class GroupDelivery
                 }
                 else if (order.Delay is not { Ticks: > 0 } visibility)
                 {
-                    leases.GiveBack(run); // given back unused: that is no failure
+                    leases.GiveBack(run); // returned unprocessed, so not a failure
                     Wake();
                 }
                 else
@@ -119,7 +121,7 @@ internal sealed partial class GroupDelivery
         return taken;
     }
 
-    /// <summary>Committed before it is answered; after that no leader delivers the messages again.</summary>
+    /// <summary>Appends the settlement and waits for the commit. After that, no leader redelivers the messages.</summary>
     private async ValueTask<Error> SettleForGoodAsync(List<MessageRun> runs)
     {
         OffsetRange[] gone;
@@ -144,7 +146,7 @@ internal sealed partial class GroupDelivery
                 holes.AddRange(gone);
             }
 
-            GiveBack(runs, Now); // perhaps it is committed later: the next leader knows, and this one may only deliver again
+            GiveBack(runs, Now); // The record may still commit, which the next leader will see. This leader can only redeliver.
         }
         else if (IsOrdered)
         {
@@ -172,8 +174,11 @@ internal sealed partial class GroupDelivery
         return partition.AppendStateAsync(CursorRecords.Failed(group, runs, new UnixMillis(Wall.Value + (long)rest.TotalMilliseconds), Wall), leadership);
     }
 
-    /// <summary>Messages that are not to be delivered again go to the dead letters, and are settled in the same transaction. What did not work out is delivered again.</summary>
-    /// <param name="end">Return: it only failed too often, which an outage would make of every message. Reject and expire: it was asked for.</param>
+    /// <summary>Dead-letters and settles the messages in one transaction. On failure they are redelivered.</summary>
+    /// <param name="end">
+    /// Return means that attempts are exhausted, which a consumer outage could cause for every message. Reject and Expire are explicit
+    /// requests.
+    /// </param>
     private async ValueTask<Error> EndAsync(MessageRun run, string groupName, string reason, Settlement end)
     {
         TimeSpan rest = RetryBackoff.AfterLast(partition.Topic, Math.Max(1, run.History.FailureCount), run.First);
@@ -232,7 +237,9 @@ internal sealed partial class GroupDelivery
         }
     }
 
-    /// <summary>None when the dead-letter topic may be asked; else it refused a moment ago, and the messages rest.</summary>
+    /// <summary>
+    /// Returns None if dead-lettering may proceed. During the backoff after a rejection, postpones the messages and returns that error.
+    /// </summary>
     private Error WhyNoLetters(in MessageRun run, TimeSpan rest)
     {
         Error why;
@@ -274,7 +281,7 @@ internal sealed partial class GroupDelivery
         }
     }
 
-    /// <summary>Takes back what was leased for too long; that counts as a failure.</summary>
+    /// <summary>Revokes expired leases. Each expiry counts as a failure.</summary>
     private void Expire()
     {
         List<MessageRun>? failed = null;
@@ -296,14 +303,14 @@ internal sealed partial class GroupDelivery
         }
     }
 
-    /// <summary>Never fails: what cannot be noted or kept is delivered again.</summary>
+    /// <summary>Requeues or dead-letters expired messages. Never throws; if a write fails, the messages are redelivered.</summary>
     private async Task AfterExpiryAsync(List<MessageRun> failed)
     {
         int maxFailures = services.MaxFailuresOf(partition);
         List<MessageRun> again = failed.FindAll(run => run.History.Failures < maxFailures);
         if (again.Count > 0)
         {
-            GiveBack(again, Now); // at once: whoever had them was given its time
+            GiveBack(again, Now); // no backoff: the visibility timeout has already elapsed
             await NoteFailedAsync(again, TimeSpan.Zero);
         }
 

@@ -5,7 +5,8 @@ using GoQueue.Core;
 namespace GoQueue.Broker.Delivery;
 
 /// <summary>
-/// What is recorded of deliveries: of messages that failed everything from then on, of others what their topic asks for. While that is nothing, a look at each run of messages is all.
+/// Records delivery trace events. Messages are always traced after a failure, otherwise according to the topic's sampling. Untraced
+/// messages cost one check per run.
 /// </summary>
 internal sealed partial class GroupDelivery
 {

@@ -9,17 +9,20 @@ using GoQueue.Partitions.Transactions;
 namespace GoQueue.Broker.Delivery;
 
 /// <summary>
-/// What is said of messages within transactions: nobody gets them until it is decided. Then the fold knows what became of them, whoever ended the transaction and whenever this is noticed.
+/// Transactional settlement. Messages are withheld until the transaction ends. The outcome is then read from the partition state, however
+/// and whenever the transaction ended.
 /// </summary>
 internal sealed partial class GroupDelivery
 {
-    private readonly List<Undecided> undecided = []; // under the gate
-    private volatile bool mayGiveUp; // who was asked for messages, and so is the only one that delivers them
+    private readonly List<Undecided> undecided = []; // guarded by gate
+    private volatile bool mayGiveUp; // set on the first lease request, which makes this the only active delivery
 
-    /// <summary>Transactions that had a say here when this leadership began to deliver. Nothing is leased until they have ended, and then the log is asked anew.</summary>
+    /// <summary>
+    /// The group's transactions that were open when this delivery was loaded. Nothing is leased until they end; the state is then reloaded.
+    /// </summary>
     public required IReadOnlyList<ProducerIdentity> Before { get; init; }
 
-    /// <summary>Whether one of the transactions that were before this leadership is still open.</summary>
+    /// <summary>Returns whether any transaction in <c>Before</c> is still open.</summary>
     public async ValueTask<bool> MustAwaitOthersAsync()
     {
         Result<bool> isOpen = await partition.InspectAsync(state => Before.Any(transaction => state.Transactions.IsOpen(transaction.Id, transaction.Epoch)));
@@ -27,8 +30,8 @@ internal sealed partial class GroupDelivery
     }
 
     /// <summary>
-    /// What was rejected by a transaction becomes a dead letter, here or under the next leader, and is never delivered again: whoever rejected it was told that this is done. Never fails; what does not work out
-    /// is tried again.
+    /// Dead-letters messages rejected in a committed transaction. They are never redelivered, even by the next leader, because the
+    /// rejection was confirmed to the consumer. Never throws; failures are retried.
     /// </summary>
     private void GiveUpRejected()
     {
@@ -44,7 +47,7 @@ internal sealed partial class GroupDelivery
         due.ForEach(run => _ = EndAsync(run, services.NameOf(group), "rejected", Settlement.Reject).AsTask());
     }
 
-    /// <summary>The fold may have heard of the end of transactions.</summary>
+    /// <summary>Applies the outcomes of transactions that have ended according to the partition state.</summary>
     public async Task DecideAsync()
     {
         Undecided[] known;
@@ -63,7 +66,7 @@ internal sealed partial class GroupDelivery
             state.Cursors.TryGet(group, out GroupCursor? cursor) ? cursor : null));
         if (!seen.IsOk)
         {
-            return; // the next leader asks its own
+            return; // the next leader resolves them from its own state
         }
 
         List<(MessageRun Run, string Reason, bool IsAsked)> over = [];
@@ -82,11 +85,15 @@ internal sealed partial class GroupDelivery
 
         foreach ((MessageRun run, string reason, bool isAsked) in over)
         {
-            _ = EndAsync(run, services.NameOf(group), reason, isAsked ? Settlement.Reject : Settlement.Return).AsTask(); // who told of the end need not wait for it; never fails
+            // not awaited; never throws
+            _ = EndAsync(run, services.NameOf(group), reason, isAsked ? Settlement.Reject : Settlement.Return).AsTask();
         }
     }
 
-    /// <summary>Notes what is to become of messages when the transaction is committed. Refused: they are delivered again, and the transaction says nothing of them.</summary>
+    /// <summary>
+    /// Appends a settlement that takes effect on commit. If the append is rejected, the messages are redelivered and are not part of the
+    /// transaction.
+    /// </summary>
     private async ValueTask<Error> EnlistAsync(
         ProducerIdentity transaction,
         List<MessageRun> runs,
@@ -99,7 +106,7 @@ internal sealed partial class GroupDelivery
         Undecided one = new(transaction, runs, position, reason, rest) { DeadLettered = deadLettered };
         lock (gate)
         {
-            undecided.Add(one); // before it is stored: the end may come at once
+            undecided.Add(one); // before the append, because the transaction may end immediately
         }
 
         PublishReceipt stored = await partition.AppendStateAsync(TransactionRecords.Enlisted(transaction.Id, transaction.Epoch, records), leadership);
@@ -133,10 +140,13 @@ internal sealed partial class GroupDelivery
         Note(outcomes, taken, await EnlistAsync(transaction, runs, CursorRecords.Failed(group, failed, new UnixMillis(Wall.Value + (long)rest.TotalMilliseconds), Wall), reason: order.Reason));
     }
 
-    /// <summary>Whoever reads in order has to begin where a transaction of the one before leaves off (docs/rules.md T8). Under the gate.</summary>
+    /// <summary>
+    /// Returns whether a previous owner's transactional commit is pending; the new owner must resume from its outcome (docs/rules.md T8).
+    /// The caller holds <c>gate</c>.
+    /// </summary>
     private bool MustAwaitDecision() => undecided.Exists(one => one.Position is { } position && position.Epoch != leases.Epoch);
 
-    /// <summary>Under the gate.</summary>
+    /// <summary>Applies a finished transaction's outcome. The caller holds <c>gate</c>.</summary>
     private void Decide(Undecided one, GroupCursor? cursor, List<(MessageRun Run, string Reason, bool IsAsked)> over)
     {
         if (one.Position is { } position && cursor is not null)
@@ -149,7 +159,7 @@ internal sealed partial class GroupDelivery
             {
                 foreach (MessageRun run in leases.Reassign(leases.Epoch))
                 {
-                    leases.GiveBack(run); // aborted: what was read for it comes again
+                    leases.GiveBack(run); // aborted: redeliver what it consumed
                 }
             }
         }
@@ -192,10 +202,10 @@ internal sealed partial class GroupDelivery
         }
     }
 
-    /// <param name="runs">Taken out of their leases.</param>
-    /// <param name="position">Of a commit by offset.</param>
-    /// <param name="reason">For the dead letter, as far as this leader knows.</param>
-    /// <param name="rest">Until they are delivered again, when the transaction is aborted.</param>
+    /// <param name="runs">The messages removed from their leases.</param>
+    /// <param name="position">Set for an offset commit.</param>
+    /// <param name="reason">The dead-letter reason, if this leader knows it.</param>
+    /// <param name="rest">The redelivery delay if the transaction aborts.</param>
     private sealed class Undecided(ProducerIdentity transaction, IReadOnlyList<MessageRun> runs, PositionOrder? position, string? reason, TimeSpan rest)
     {
         public ProducerIdentity Transaction => transaction;
@@ -211,7 +221,7 @@ internal sealed partial class GroupDelivery
         /// <summary>Set when the transaction dead-letters the messages instead of acknowledging them. Called after the commit.</summary>
         public Action? DeadLettered { get; init; }
 
-        /// <summary>The fold knows of it, or never will.</summary>
+        /// <summary>Whether the append has finished, so that the partition state either includes it or never will.</summary>
         public bool IsStored { get; set; }
     }
 }

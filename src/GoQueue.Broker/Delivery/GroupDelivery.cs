@@ -10,23 +10,24 @@ using GoQueue.Partitions.Cursors;
 namespace GoQueue.Broker.Delivery;
 
 /// <summary>
-/// Delivers one partition to one group, during one leadership. Decisions are made here under a lock; what must survive this leader is appended to the
-/// partition's log as state records, and answered when it is committed.
+/// Delivers one partition to one group during one leader epoch. Decides under a lock, appends durable changes to the log as state records,
+/// and responds once they are committed.
 /// </summary>
 internal sealed partial class GroupDelivery(GroupId group, GroupLeases leases, ILeaderPartition partition, LeaderEpoch leadership, DeliveryServices services)
 {
-    /// <summary>Reads of one poll, so that one that passes over much that is settled still answers.</summary>
+    /// <summary>Maximum reads per poll, so that a poll that skips many settled messages still returns.</summary>
     private const int MaxReads = 16;
 
     private static readonly Offset NeverReached = new(long.MaxValue);
 
     private readonly Lock gate = new();
-    private readonly List<TaskCompletionSource> listeners = []; // under the gate; each has its own, so that nothing of one that gave up stays behind
-    private readonly List<OffsetRange> holes = []; // under the gate: what compaction took and the scan passed over, to be settled so that nobody counts it as lag
+    private readonly List<TaskCompletionSource> listeners = []; // guarded by gate; one per waiter, so that cancelled waits do not leak
+    // Compacted offsets that the scan skipped. They are settled so that they do not count as lag. Guarded by gate.
+    private readonly List<OffsetRange> holes = [];
     private readonly Outage outage = new();
-    private readonly SemaphoreSlim owner = new(1, 1); // polls of an exclusive group, one at a time
-    private long newest; // delivery to the owner, under the gate
-    private double bytesPerMessage = 1024; // as last read; only a guess, so any thread may write it
+    private readonly SemaphoreSlim owner = new(1, 1); // serializes an exclusive group's polls
+    private long newest; // id of the latest delivery to the owner; guarded by gate
+    private double bytesPerMessage = 1024; // estimate from the last read; races are harmless
 
     public LeaderEpoch Leadership => leadership;
 
@@ -41,7 +42,7 @@ internal sealed partial class GroupDelivery(GroupId group, GroupLeases leases, I
         }
     }
 
-    /// <summary>What has to be read before this partition is done, for groups that keep an order.</summary>
+    /// <summary>For ordered groups, whether the parent partitions are finished so that delivery may start.</summary>
     public bool MayBegin { get; set; }
 
     /// <summary>Whether the order of each key is kept.</summary>
@@ -63,8 +64,8 @@ internal sealed partial class GroupDelivery(GroupId group, GroupLeases leases, I
 
     private UnixMillis Wall => UnixMillis.From(services.Time);
 
-    /// <summary>Leases what waits to be delivered again, then what nobody has looked at.</summary>
-    /// <remarks>Not to be cancelled: messages that are being looked at would be nowhere.</remarks>
+    /// <summary>Leases messages awaiting redelivery first, then new messages.</summary>
+    /// <remarks>Not cancellable: messages being read would be neither queued nor leased.</remarks>
     public async ValueTask<OperationReply> LeaseAsync(LeaseRequest request)
     {
         if (request.Visibility != LeaseRequest.Forever)
@@ -114,7 +115,7 @@ internal sealed partial class GroupDelivery(GroupId group, GroupLeases leases, I
         if (poll.Leases.Count == 0)
         {
             poll.Dispose();
-            _ = SettleForGoodAsync([]).AsTask(); // holes only: nobody waits for it
+            _ = SettleForGoodAsync([]).AsTask(); // settles only compaction gaps; not awaited
             return error.Code == ErrorCode.None ? new LeaseReply(UnixMillis.None, []).ToReply([]) : OperationReply.Refused(error);
         }
 
@@ -132,7 +133,7 @@ internal sealed partial class GroupDelivery(GroupId group, GroupLeases leases, I
         return poll.ToReply(expiresAt, isByLane);
     }
 
-    /// <summary>An exclusive member commits by offset: nothing new before all that came back.</summary>
+    /// <summary>Returns whether redeliveries must go first. Required for exclusive members, which commit by offset.</summary>
     private bool MustWait(TimeSpan visibility)
     {
         lock (gate)
@@ -141,7 +142,7 @@ internal sealed partial class GroupDelivery(GroupId group, GroupLeases leases, I
         }
     }
 
-    /// <summary>What is leased is delivered again, and has not failed: the answer that spoke of it may have been lost.</summary>
+    /// <summary>Requeues all leased messages without counting a failure, because the poll response may have been lost.</summary>
     public void ReturnLeases()
     {
         lock (gate)
@@ -155,16 +156,16 @@ internal sealed partial class GroupDelivery(GroupId group, GroupLeases leases, I
         }
     }
 
-    /// <summary>Time went by.</summary>
+    /// <summary>Runs periodic work such as lease expiry.</summary>
     public void Tick()
     {
         Expire();
         GiveUpRejected();
         MeasureSettledAhead();
-        _ = DecideAsync(); // an end may have come from the leader before, or been missed
+        _ = DecideAsync(); // in case a transaction's end was missed or written by the previous leader
     }
 
-    /// <summary>Returns when there may be something to lease, or when the time is over.</summary>
+    /// <summary>Waits until messages may be available or the timeout elapses.</summary>
     public async ValueTask AwaitAsync(LeaseRequest request, TimeSpan maxWait, CancellationToken cancellationToken)
     {
         Expire();
@@ -173,7 +174,8 @@ internal sealed partial class GroupDelivery(GroupId group, GroupLeases leases, I
         TimeSpan wait;
         lock (gate)
         {
-            bool isFull = services.Consumers.MustWait(group, request.Consumer, request.MaxInFlight, changed); // until something of it is settled, here or in another partition
+            // until the consumer settles a message in any partition
+            bool isFull = services.Consumers.MustWait(group, request.Consumer, request.MaxInFlight, changed);
             bool hasRoom = !isFull && !MustAwaitDecision();
             bool hasMore = leases.Next < partition.StableEnd && leases.MayLookFurther;
             TimeSpan untilEvent = lanes is { IsEmpty: false } ? TimeSpan.Zero : leases.NextEvent is { } at ? at - Now : TimeSpan.MaxValue;
@@ -204,8 +206,8 @@ internal sealed partial class GroupDelivery(GroupId group, GroupLeases leases, I
     }
 
     /// <summary>
-    /// Something was handed out since the delivery that the owner got last: an answer was lost between nodes or on its way to the owner, or a poll came late that it had given up. All that is
-    /// leased comes again.
+    /// Requeues all leases if the owner did not receive the latest delivery. This happens when a response is lost or an abandoned poll
+    /// arrives late.
     /// </summary>
     private void TakeBackUnreceived(LeaseRequest request)
     {
@@ -245,7 +247,7 @@ internal sealed partial class GroupDelivery(GroupId group, GroupLeases leases, I
             }
         }
 
-        // Committed before anything is read under it: from then on no leader takes a commit of an older one.
+        // Commit the epoch before delivering under it, so that every leader rejects offset commits from older epochs.
         PublishReceipt opened = await partition.AppendStateAsync(CursorRecords.Opened(group, partition.LogStart, epoch, Wall), leadership);
         if (!opened.IsOk)
         {
@@ -266,7 +268,7 @@ internal sealed partial class GroupDelivery(GroupId group, GroupLeases leases, I
             older = [.. commits];
         }
 
-        await TaskWaiting.AllAsync(older); // they say where the new owner begins
+        await TaskWaiting.AllAsync(older); // they determine the new owner's start offset
         return default;
     }
 
@@ -274,14 +276,14 @@ internal sealed partial class GroupDelivery(GroupId group, GroupLeases leases, I
         new(ErrorCode.FencedMember,
             $"partition {partition.Partition} was reassigned in epoch {leases.Epoch}; the caller's assignment is from epoch {epoch}");
 
-    /// <summary>Who waits for messages looks again. Under the gate.</summary>
+    /// <summary>Wakes waiting polls. The caller holds <c>gate</c>.</summary>
     private void Wake()
     {
         listeners.ForEach(static listener => listener.TrySetResult());
         listeners.Clear();
     }
 
-    /// <summary>Another delivery takes the place of this one, which may still have a request under way.</summary>
+    /// <summary>Releases the lease counts when this delivery is replaced. Requests may still be in flight.</summary>
     public void Abandon()
     {
         lock (gate)

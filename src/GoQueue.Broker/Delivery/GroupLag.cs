@@ -31,7 +31,7 @@ internal sealed class GroupLag(BrokerEnvironment environment, PartitionTable par
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // the end is asked for
+            // Shutting down.
         }
     }
 

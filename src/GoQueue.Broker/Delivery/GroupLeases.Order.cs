@@ -4,16 +4,16 @@ using GoQueue.Core;
 namespace GoQueue.Broker.Delivery;
 
 /// <content>
-/// Order per key (Q15): of each key, one delivery has messages, and later ones wait until all of those are settled. One that comes back takes back those behind it which the same
-/// consumer has, so that it is worked on before them.
+/// Per-key ordering (Q15). At most one delivery holds messages of a key; later messages wait until those are settled. Returning a message
+/// also revokes the consumer's later messages of that key, so that it is processed first.
 /// </content>
 internal sealed partial class GroupLeases
 {
-    /// <summary>Messages that may wait for others of their key; with so many, nothing new is looked at until some of them had their turn.</summary>
+    /// <summary>Maximum messages blocked by earlier ones with the same key. The scan pauses at this limit.</summary>
     public const int MaxHeld = 100_000;
 
-    private readonly Dictionary<uint, KeyTurn> turns = []; // by hash: two keys that share one wait for each other without need
-    private readonly Dictionary<Offset, uint> keyOf = []; // of the messages that are at work
+    private readonly Dictionary<uint, KeyTurn> turns = []; // by key hash; a collision only causes needless waiting
+    private readonly Dictionary<Offset, uint> keyOf = []; // key hashes of active messages
     private readonly Dictionary<Offset, (History History, TimeSpan Until)> failedBefore = [];
 
     /// <summary>Whether the group keeps the order of each key.</summary>
@@ -24,7 +24,7 @@ internal sealed partial class GroupLeases
 
     public bool MayLookFurther => Held < MaxHeld;
 
-    /// <summary>Of a message that the scan will find: what an earlier leader knew of it.</summary>
+    /// <summary>Restores the failure history from a previous leader, for use when the scan reaches these messages.</summary>
     public void Recall(in MessageRun run, TimeSpan until)
     {
         for (int i = 0; i < run.Count; i++)
@@ -33,7 +33,9 @@ internal sealed partial class GroupLeases
         }
     }
 
-    /// <summary>The scan has found a message. True when the delivery gets it now; else it waits for its turn or its time.</summary>
+    /// <summary>
+    /// Returns true if a scanned message can join the delivery now. Otherwise queues it until its key is free or its backoff ends.
+    /// </summary>
     /// <param name="key">Hash of the key; null without one.</param>
     public bool TryBegin(uint? key, Offset message, long delivery, TimeSpan now, out History history)
     {
@@ -63,8 +65,8 @@ internal sealed partial class GroupLeases
         return until <= now;
     }
 
-    /// <summary>The next message of the same key, when it may go into the same delivery as one that was just leased.</summary>
-    /// <param name="upTo">Only one before it.</param>
+    /// <summary>Takes the key's next message if it can join the delivery of the message just leased.</summary>
+    /// <param name="upTo">The exclusive upper offset.</param>
     public bool TryFollow(Offset leased, TimeSpan now, Offset upTo, out MessageRun next)
     {
         next = default;
@@ -77,7 +79,7 @@ internal sealed partial class GroupLeases
         return true;
     }
 
-    /// <summary>Messages are settled or gone for good: those behind them may come.</summary>
+    /// <summary>Marks messages as settled or deleted, which unblocks later messages with the same keys.</summary>
     public void End(Offset first, Offset end)
     {
         if (end - first <= keyOf.Count)
@@ -96,7 +98,7 @@ internal sealed partial class GroupLeases
         }
     }
 
-    /// <summary>Nobody gets what is before the position any more, whether it waits for its turn or not.</summary>
+    /// <summary>Discards all messages below the position, blocked or not.</summary>
     public void EndBelow(Offset position)
     {
         foreach (KeyTurn turn in turns.Values)
@@ -119,7 +121,7 @@ internal sealed partial class GroupLeases
         }
     }
 
-    /// <summary>A message is to be delivered again: before those behind it.</summary>
+    /// <summary>Queues a message for redelivery ahead of later messages with the same key.</summary>
     private void Return(in MessageRun message, TimeSpan until)
     {
         if (!keyOf.Remove(message.First, out uint key))
@@ -152,7 +154,7 @@ internal sealed partial class GroupLeases
         List<MessageRun> back = [];
         foreach (Offset later in parts.SelectMany(OffsetsOf).Where(offset => offset > message && keyOf.TryGetValue(offset, out uint other) && other == key).ToArray())
         {
-            back.Add(Take(delivery, later, 1, TimeSpan.Zero).Value); // however long it took
+            back.Add(Take(delivery, later, 1, TimeSpan.Zero).Value); // even if the lease has expired
         }
 
         if (back.Count > 0)
@@ -163,7 +165,7 @@ internal sealed partial class GroupLeases
         return back;
     }
 
-    /// <summary>One message less of the key is at work; after the last, the next one waits for a consumer.</summary>
+    /// <summary>Decrements the key's active count. At zero, its next message becomes available.</summary>
     private void Finish(uint key)
     {
         KeyTurn turn = turns[key];

@@ -5,9 +5,9 @@ using GoQueue.Core.Records;
 namespace GoQueue.Broker.Delivery;
 
 /// <summary>
-/// What a group works on in one partition, in the leader's memory. Everything below <see cref="Next"/> is settled, leased, about to be settled, or waits to be
-/// delivered again; everything from there on was never looked at. A leader that takes over begins with what the fold says: leases are lost, which means
-/// that their messages are delivered again, and settled messages stay settled.
+/// Tracks a group's leases in one partition, in the leader's memory. Messages below <see cref="Next"/> are settled, leased, being settled
+/// or awaiting redelivery; the rest are unscanned. A new leader starts from the partition state: leased messages are redelivered, and
+/// settled messages stay settled.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -16,26 +16,27 @@ namespace GoQueue.Broker.Delivery;
 /// leased  --Expire-->     being settled or waiting, as the caller decides
 /// waiting --TakeWaiting-> leased again
 /// </code>
-/// No clock and no lock: the owner has both. Memory grows with what is leased and with what failed, not with the backlog.
+/// The caller provides time and locking. Memory grows with leased and failed messages, not with the backlog.
 /// </remarks>
 internal sealed partial class GroupLeases
 {
-    /// <summary>Deliveries that ended and are remembered, to tell a late receipt from one that never was.</summary>
+    /// <summary>How many finished deliveries are remembered, to distinguish expired receipts from unknown ones.</summary>
     private const int MaxEnded = 10_000;
 
     private readonly Dictionary<long, List<Lease>> deliveries = [];
     private readonly PriorityQueue<Lease, TimeSpan> expiries = new();
-    private readonly PriorityQueue<MessageRun, TimeSpan> waiting = new(); // not to be delivered before a time
-    private readonly PriorityQueue<MessageRun, Offset> ready = new(); // whose time has come, lowest first: who commits an offset must have had everything before it
-    private readonly PriorityQueue<MessageRun, TimeSpan> rejected = new(); // to be given up, not before a time
-    private readonly Dictionary<long, bool> ended = []; // whether anything of it was taken back
+    private readonly PriorityQueue<MessageRun, TimeSpan> waiting = new(); // in backoff
+    // Ready for redelivery, lowest offset first: a consumer must receive all earlier messages before it commits an offset.
+    private readonly PriorityQueue<MessageRun, Offset> ready = new();
+    private readonly PriorityQueue<MessageRun, TimeSpan> rejected = new(); // awaiting dead-lettering, by retry time
+    private readonly Dictionary<long, bool> ended = []; // value: whether any lease was revoked
     private readonly Queue<long> endedInOrder = new();
     private readonly int[] inFlightIn = new int[5]; // by lane
-    private readonly OffsetRange[] settledAhead; // stays: a lane may look at what lies before the next message of the others
-    private Offset committed = Offset.Zero; // what a poll is reading when a commit passes it is nowhere here, and may come back later
+    private readonly OffsetRange[] settledAhead; // never trimmed: a lane may scan below the other lanes' positions
+    private Offset committed = Offset.Zero; // filters out runs that a poll was reading when a commit passed them
 
     /// <param name="next">Everything before it is settled.</param>
-    /// <param name="settledAhead">Ranges behind that are settled, in order.</param>
+    /// <param name="settledAhead">Settled ranges above that offset, in order.</param>
     public GroupLeases(Offset next, int epoch, IEnumerable<OffsetRange> settledAhead)
     {
         Next = next;
@@ -44,22 +45,22 @@ internal sealed partial class GroupLeases
         SkipSettled();
     }
 
-    /// <summary>The first message that nobody has looked at.</summary>
+    /// <summary>The first unscanned offset.</summary>
     public Offset Next { get; private set; }
 
-    /// <summary>The assignment under which the partition is read; older ones are fenced.</summary>
+    /// <summary>The current assignment epoch; older epochs are fenced.</summary>
     public int Epoch { get; private set; }
 
     /// <summary>Messages that are leased now.</summary>
     public int InFlight { get; private set; }
 
-    /// <summary>Told when a consumer has more or fewer messages leased here than before.</summary>
+    /// <summary>Called with each change in a consumer's leased message count.</summary>
     public Action<string, int>? Counted { get; set; }
 
-    /// <summary>When the next lease runs out that nobody may have ended meanwhile; null when there is none.</summary>
+    /// <summary>The earliest scheduled lease expiry, or null. That lease may already have ended.</summary>
     public TimeSpan? NextExpiry => expiries.TryPeek(out _, out TimeSpan at) ? at : null;
 
-    /// <summary>When a lease runs out or a message may be delivered again; null when nothing waits for time.</summary>
+    /// <summary>The time of the next lease expiry or redelivery, or null.</summary>
     public TimeSpan? NextEvent
     {
         get
@@ -69,16 +70,16 @@ internal sealed partial class GroupLeases
         }
     }
 
-    /// <summary>Who has the delivery; empty when it is over.</summary>
+    /// <summary>Returns the consumer that holds the delivery, or an empty string if it has ended.</summary>
     public string ConsumerOf(long delivery) => deliveries.TryGetValue(delivery, out List<Lease>? parts) ? parts[0].Consumer : string.Empty;
 
-    /// <summary>What is leased of a stretch of offsets, in their order.</summary>
+    /// <summary>Returns the leases that overlap the range, in offset order.</summary>
     public IEnumerable<Lease> Within(Offset from, Offset upTo) =>
         deliveries.Values.SelectMany(static parts => parts).Where(lease => lease.End > from && lease.First < upTo).OrderBy(static lease => lease.First);
 
     public int InFlightIn(PriorityLane lane) => inFlightIn[(int)lane];
 
-    /// <summary>Puts messages where they wait to be delivered again, or to be given up when they were rejected.</summary>
+    /// <summary>Queues messages for redelivery, or for dead-lettering if they were rejected.</summary>
     public void Wait(in MessageRun run, TimeSpan until)
     {
         if (run.History.IsRejected)
@@ -93,16 +94,16 @@ internal sealed partial class GroupLeases
             return;
         }
 
-        for (int i = run.Count - 1; i >= 0; i--) // the last first: none of them takes back another
+        for (int i = run.Count - 1; i >= 0; i--) // in reverse, so that none revokes another
         {
             Return(run with { First = run.First + i, Count = 1 }, until);
         }
     }
 
-    /// <summary>Anybody may have the messages now, the lowest first, in whatever order they came back.</summary>
+    /// <summary>Makes messages available immediately. They are redelivered in offset order.</summary>
     public void GiveBack(in MessageRun run) => Wait(run, TimeSpan.Zero);
 
-    /// <summary>Takes messages that are to be given up.</summary>
+    /// <summary>Dequeues messages that are due for dead-lettering.</summary>
     public bool TryTakeRejected(TimeSpan now, out MessageRun run)
     {
         bool isDue = rejected.TryPeek(out run, out TimeSpan until) && until <= now;
@@ -110,7 +111,7 @@ internal sealed partial class GroupLeases
         return isDue;
     }
 
-    /// <summary>Messages may be delivered again now.</summary>
+    /// <summary>Returns whether any message is ready for redelivery.</summary>
     public bool HasWaiting(TimeSpan now)
     {
         while (waiting.TryPeek(out MessageRun run, out TimeSpan until) && until <= now)
@@ -122,7 +123,7 @@ internal sealed partial class GroupLeases
         return ready.Count > 0;
     }
 
-    /// <summary>Takes messages that may be delivered again, the lowest first, whenever they came back; at most <paramref name="max"/> of them.</summary>
+    /// <summary>Dequeues up to <paramref name="max"/> messages ready for redelivery, lowest offset first.</summary>
     public bool TryTakeWaiting(TimeSpan now, int max, out MessageRun run)
     {
         run = HasWaiting(now) ? ready.Dequeue() : default;
@@ -135,14 +136,14 @@ internal sealed partial class GroupLeases
         return run.Count > 0;
     }
 
-    /// <summary>Messages up to there have been looked at, and those to be worked on are leased or waiting.</summary>
+    /// <summary>Advances the scan position. Unsettled messages below it must be leased or queued.</summary>
     public void PassTo(Offset next)
     {
         Next = Offset.Max(Next, next);
         SkipSettled();
     }
 
-    /// <summary>The first settled range that begins at or behind the position, which a scan leaves out; null when there is none.</summary>
+    /// <summary>Returns the first settled range that ends after the position, or null. Scans skip these ranges.</summary>
     public OffsetRange? SettledFrom(Offset position)
     {
         int low = 0;
@@ -181,7 +182,9 @@ internal sealed partial class GroupLeases
         return lease;
     }
 
-    /// <summary>Takes messages out of their lease, to be settled. Codes: UnknownReceipt, LeaseExpired; then nothing was taken.</summary>
+    /// <summary>
+    /// Removes messages from their lease for settlement. Errors: UnknownReceipt, LeaseExpired; both leave the lease unchanged.
+    /// </summary>
     public Result<MessageRun> Take(long delivery, Offset first, int count, TimeSpan now)
     {
         if (!deliveries.TryGetValue(delivery, out List<Lease>? parts))
@@ -198,7 +201,7 @@ internal sealed partial class GroupLeases
 
             if (lease.ExpiresAt <= now)
             {
-                return Expired(first); // its messages are taken back with the next look at the clock
+                return Expired(first); // the next expiry check revokes the lease
             }
 
             Cut(parts, lease, first, count);
@@ -208,11 +211,11 @@ internal sealed partial class GroupLeases
         return ended.ContainsKey(delivery) ? Expired(first) : Unknown(first);
     }
 
-    /// <summary>Leases taken messages again under the same receipt; that is no new delivery.</summary>
+    /// <summary>Leases messages again under the same receipt without counting a new delivery.</summary>
     public void Renew(long delivery, in MessageRun run, string consumer, TimeSpan expiresAt) =>
         Add(delivery, run with { History = run.History with { Deliveries = run.History.Deliveries - 1 } }, consumer, expiresAt);
 
-    /// <summary>Everything below the position is settled, whoever has it. What was leased of it.</summary>
+    /// <summary>Settles everything below the position, for all consumers. Returns the runs that were leased.</summary>
     public IReadOnlyList<MessageRun> SettleBelow(Offset position)
     {
         committed = Offset.Max(committed, position);
@@ -237,7 +240,7 @@ internal sealed partial class GroupLeases
         return leased;
     }
 
-    /// <summary>Takes back what was leased for too long.</summary>
+    /// <summary>Revokes one expired lease, if any.</summary>
     public bool TryExpire(TimeSpan now, out Lease? expired)
     {
         while (expiries.TryPeek(out expired, out TimeSpan at) && at <= now)
@@ -254,7 +257,7 @@ internal sealed partial class GroupLeases
         return false;
     }
 
-    /// <summary>Another consumer reads the partition from now on: what the one before it has leased is taken back.</summary>
+    /// <summary>Switches to a new assignment epoch and revokes the previous consumer's leases.</summary>
     public IReadOnlyList<MessageRun> Reassign(int epoch)
     {
         Epoch = epoch;
@@ -268,7 +271,7 @@ internal sealed partial class GroupLeases
         return back;
     }
 
-    /// <summary>Another leadership, or another position, takes the place of this one: nobody goes by its leases.</summary>
+    /// <summary>Removes these leases from the consumer counts after a leader change or offset reset.</summary>
     public void Abandon()
     {
         foreach (Lease lease in deliveries.Values.SelectMany(static parts => parts))
@@ -324,7 +327,7 @@ internal sealed partial class GroupLeases
         }
     }
 
-    /// <summary>Remembers that a delivery lost messages to time, or is over.</summary>
+    /// <summary>Records that a delivery has finished or had a lease revoked.</summary>
     private void End(long delivery, List<Lease> parts, bool isTakenBack)
     {
         if (parts.Count == 0)

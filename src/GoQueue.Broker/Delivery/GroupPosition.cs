@@ -5,8 +5,8 @@ using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Delivery;
 
-/// <summary>What the fold of a partition says of a group.</summary>
-/// <param name="Start">None when the group has no place there.</param>
+/// <summary>A group's committed offset and lag according to the partition state.</summary>
+/// <param name="Start">The committed offset; None if the group has none.</param>
 internal sealed record GroupPosition(Offset Start, long Lag)
 {
     public static GroupPosition Of(PartitionState state, GroupId group, Offset logStart, Offset end) => state.Cursors.TryGet(group, out GroupCursor? cursor)
@@ -18,12 +18,14 @@ internal sealed record GroupPosition(Offset Start, long Lag)
     public static GroupStart StartOf(GroupImage group, UnixMillis addedAt) =>
         !addedAt.IsNone && addedAt.Value >= group.Created.Value ? GroupStart.Earliest : group.Start;
 
-    /// <summary>Where a leadership begins to deliver: what is not settled is delivered again, and what has failed rests as long as it was told to.</summary>
-    /// <param name="now">Monotonic, and <paramref name="wall"/> the same moment by the clock on the wall.</param>
+    /// <summary>
+    /// Builds a new leader's delivery state. Unsettled messages are redelivered, and failed messages keep their remaining backoff.
+    /// </summary>
+    /// <param name="now">The monotonic time that corresponds to <paramref name="wall"/>.</param>
     /// <param name="isOrdered">Whether the group keeps the order of each key.</param>
     public static GroupLeases Load(GroupCursor cursor, IReadOnlyList<OffsetRange> settled, TimeSpan now, UnixMillis wall, bool isOrdered)
     {
-        // Failures are left out of the scan like what is settled, and wait for themselves; where keys have an order, the scan brings all that is not settled into it.
+        // The scan skips failed messages, which are queued separately. With key ordering, the scan must see them to order them.
         IEnumerable<OffsetRange> failed = cursor.Failures.Where(run => !isOrdered || HistoryOf(run).IsRejected).Select(run => new OffsetRange(run.First, run.End));
         OffsetRange[] ahead = [.. settled.Concat(failed).OrderBy(range => range.First)];
         GroupLeases leases = new(cursor.Start, cursor.Epoch, ahead) { IsOrdered = isOrdered };

@@ -8,7 +8,7 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Delivery;
 
-/// <summary>What waits of each priority: asked at the leaders.</summary>
+/// <summary>Queries the leaders for the backlog per priority.</summary>
 internal sealed partial class GroupRequests
 {
     public async ValueTask<Result<IReadOnlyList<LaneStatistics>>> DescribeLanesAsync(string? topic, string? group, CancellationToken cancellationToken)
@@ -46,7 +46,7 @@ internal sealed partial class GroupRequests
                 "the leader returned an unexpected response to a request for statistics"))];
     }
 
-    /// <summary>A group that was deleted a moment ago may still have places.</summary>
+    /// <summary>Filters out recently deleted groups, which may still have offsets.</summary>
     private bool IsKnown(GroupId group) => group == default || NameOf(group) is not null;
 
     private string? NameOf(GroupId group) => metadata.Image.TryGetGroup(group, out GroupImage? image) ? image.Name : null;

@@ -8,7 +8,7 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Delivery;
 
-/// <summary>Single messages, and resets that were shown before.</summary>
+/// <summary>Per-message queries, and offset resets that apply a dry-run plan.</summary>
 internal sealed partial class GroupRequests
 {
     public async ValueTask<Result<IReadOnlyList<GroupPartition>>> DescribeAsync(string group, string topic, CancellationToken cancellationToken)
@@ -49,11 +49,15 @@ internal sealed partial class GroupRequests
 
     public async ValueTask<Result<long>> CountMessagesAsync(TopicPartition partition, Offset before, CancellationToken cancellationToken)
     {
-        using OperationReply reply = await routes.OperateAsync(partition, new UnsettledQuestion(default, before).ToOperation(), cancellationToken); // nobody's group has done none
+        // the default group id has settled nothing
+        using OperationReply reply = await routes.OperateAsync(partition, new UnsettledQuestion(default, before).ToOperation(), cancellationToken);
         return reply.Error.Code != ErrorCode.None ? reply.Error : UnsettledQuestion.ReadReply(reply.Body.Span);
     }
 
-    /// <summary>Nothing new is handed out meanwhile, so that the group stays where it was seen. When this node dies meanwhile the group stays paused, which its description says.</summary>
+    /// <summary>
+    /// Runs a change with the group paused, so that its position stays stable. If this node fails meanwhile, the group stays paused and is
+    /// described as such.
+    /// </summary>
     private async ValueTask<Result<IReadOnlyList<PositionChange>>> WhilePausedAsync(GroupImage group, Func<ValueTask<Result<IReadOnlyList<PositionChange>>>> change, CancellationToken cancellationToken)
     {
         if (group.IsPaused)
@@ -76,7 +80,10 @@ internal sealed partial class GroupRequests
         }
     }
 
-    /// <summary>Looks at every place before any of them moves. What is settled after that belongs to the stretch that is left anyway.</summary>
+    /// <summary>
+    /// Validates every partition's offset against the plan before resetting any. Later settlements fall in the range that the reset
+    /// abandons anyway.
+    /// </summary>
     private async ValueTask<Result<IReadOnlyList<PositionChange>>> ResetAsPlannedAsync(GroupImage group, TopicImage topic, IReadOnlyList<PositionChange> planned, string? by, CancellationToken cancellationToken)
     {
         if (planned.Count == 0 || planned.DistinctBy(static change => change.Partition).Count() != planned.Count)
@@ -113,7 +120,7 @@ internal sealed partial class GroupRequests
             }
         }
 
-        // Members of an exclusive group may keep places of their own, and commit them.
+        // Exclusive members may track their own positions and commit them.
         if (!(group.Type == GroupType.Exclusive ? await membership.ReleaseAsync(group.Id, topic, cancellationToken) : group).TryGet(out GroupImage? free, out Error inUse))
         {
             return inUse;
@@ -130,7 +137,7 @@ internal sealed partial class GroupRequests
         return planned.ToArray();
     }
 
-    /// <param name="to">None: the partition forgets the group.</param>
+    /// <param name="to">None removes the group's offset.</param>
     private async ValueTask<Error> ResetAsync(GroupImage group, TopicPartition partition, Offset to, string? by, CancellationToken cancellationToken)
     {
         GroupMessages? before = traces is not null && await DescribeMessagesAsync(group.Name, partition, default, Offset.Max(to, new Offset(1)), cancellationToken) is { IsOk: true } seen ? seen.Value : null;

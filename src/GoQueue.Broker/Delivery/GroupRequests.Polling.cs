@@ -9,21 +9,23 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Delivery;
 
-/// <summary>Polling: a walk over the partitions that the caller may read, and a wait when all are empty.</summary>
+/// <summary>Polling: visits the partitions that the caller may read, and waits if all are empty.</summary>
 internal sealed partial class GroupRequests
 {
-    /// <summary>Partitions that one idle poll listens to at once; with more, or when one does not answer, it looks again after <see cref="LookAgain"/>.</summary>
+    /// <summary>
+    /// Maximum partitions that an idle poll waits on. With more, or with an unresponsive one, it polls again after <see cref="LookAgain"/>.
+    /// </summary>
     private const int MaxListened = 64;
 
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>One poll in so many begins at the next partition, urgent or not: so the others do not starve while it always has urgent messages.</summary>
+    /// <summary>Every Nth poll uses plain round-robin order, so that a partition with urgent messages cannot starve the others.</summary>
     private const int PlainTurns = 8;
 
     private readonly TroubledPartitions troubled = new(time);
     private readonly ConsumerRooms rooms = new(routes, metadata, time);
     private readonly GroupSubscriptions subscriptions = new(routes, metadata);
-    private int turn; // where the next poll begins, so that no partition is always first
+    private int turn; // round-robin start index
 
     public async ValueTask<Result<PollResult>> PollAsync(PollRequest request, CancellationToken cancellationToken)
     {
@@ -42,7 +44,7 @@ internal sealed partial class GroupRequests
             {
                 if (!hasReturned && await ResumeAsync(sources) is { Code: not ErrorCode.None } unsure)
                 {
-                    return unsure; // the caller says it again
+                    return unsure; // The leases may not have been returned; the caller must retry the resumed poll.
                 }
 
                 hasReturned = true;
@@ -67,7 +69,10 @@ internal sealed partial class GroupRequests
         }
     }
 
-    /// <summary>Messages may be leased that never come, and the member does not say what it got: it must not commit past them without knowing, so it is told at once.</summary>
+    /// <summary>
+    /// Returns whether a failure may have leased messages that the member cannot detect as missing. The poll must then fail immediately, so
+    /// that the member does not commit past them.
+    /// </summary>
     private static bool MayHideLeases(Error failure, Sources sources, PollRequest request) => ErrorCodes.IsOutcomeUnknown(failure.Code) && sources.IsExclusive && request.Received is null;
 
     private Task SubscribeAsync(Sources sources, PollRequest request) => subscriptions.OpenAsync(
@@ -120,7 +125,7 @@ internal sealed partial class GroupRequests
         bool isExclusive = group.Type == GroupType.Exclusive;
         Source[] partitions = [.. group.PartitionsOf(known.Member.Id.Number).Assigned.Select(partition => new Source(NameOf(partition.Topic), partition, isExclusive ? group.OwnerOf(partition).Epoch : 0, AddedAt(partition)))];
 
-        // What an exclusive member reads is its own until the partition goes to another one: no clock takes it away, and it may commit by offset.
+        // An exclusive member's leases last until reassignment, and it may commit by offset.
         return new Sources(group, known.Member.Id.Number, partitions, isExclusive ? int.MaxValue : membership.MaxInFlight, isExclusive ? LeaseRequest.Forever : null);
     }
 
@@ -172,13 +177,13 @@ internal sealed partial class GroupRequests
             }
         }
 
-        // A partition without a leader does not stop the others. When none of them answers, the caller is told why.
+        // A leaderless partition does not block the others. Fail only if no partition responded.
         return hasAnswer ? sources.ToResult(found, request.Received) : failure ?? new Error(ErrorCode.NotLeader,
             $"none of the {partitions.Count} partitions has a reachable leader");
     }
 
-    /// <summary>Not to be cancelled on the way: what is leased then would be lost to everybody until its time is over.</summary>
-    /// <returns>No leases with a refusal.</returns>
+    /// <summary>Leases from one partition. Not cancellable, because orphaned leases would block their messages until expiry.</summary>
+    /// <returns>The response and its leases, which are null on error.</returns>
     private async ValueTask<(OperationReply Reply, LeaseReply? Leased)> LeaseAsync(TopicPartition partition, LeaseRequest request, ConsumerRoom? room)
     {
         if (room is null || LeaderOf(partition) is not { } leader)
@@ -206,7 +211,7 @@ internal sealed partial class GroupRequests
 
     private NodeId? LeaderOf(TopicPartition partition) => metadata.Image.TryGetPartition(partition, out PartitionImage? image) ? image.Leader : null;
 
-    /// <summary>Each is first in its turn; of those that this node leads, first those with urgent messages, unless the group keeps an order.</summary>
+    /// <summary>Orders partitions round-robin. For unordered groups, local leaders with urgent messages come first.</summary>
     private IReadOnlyList<Source> InOrder(PollRequest request, Sources sources, IReadOnlyList<Source> partitions)
     {
         if (partitions.Count < 2)
@@ -219,8 +224,8 @@ internal sealed partial class GroupRequests
         return first % PlainTurns == 0 || sources.LeaseOf(partitions[0], request).KeepsOrder ? [.. inTurn] : [.. inTurn.OrderBy(source => rankOf(source.Partition, sources.Group.Id))];
     }
 
-    /// <summary>Returns when one of the partitions may have something, when the caller may read others, or after the time.</summary>
-    /// <returns>Where to look, when that is known; else everywhere.</returns>
+    /// <summary>Waits until a partition may have messages, the assignment changes or the timeout elapses.</summary>
+    /// <returns>The partitions to poll, or null for all.</returns>
     private async ValueTask<IReadOnlyList<Source>?> ListenAsync(PollRequest request, Sources sources, ConsumerRoom? room, TimeSpan left, CancellationToken cancellationToken)
     {
         using CancellationTokenSource enough = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -228,14 +233,15 @@ internal sealed partial class GroupRequests
         TimeSpan wait = looksAgain && left > LookAgain ? LookAgain : left;
         int first = Interlocked.Increment(ref turn) & int.MaxValue;
         TaskCompletionSource any = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        List<Source> ready = []; // under itself
+        List<Source> ready = []; // also its own lock
         List<Task> listening = [];
         for (int i = 0; !sources.Group.IsPaused && i < Math.Min(MaxListened, sources.Partitions.Count); i++)
         {
             Source source = sources.Partitions[(first + i) % sources.Partitions.Count];
             LeaseRequest lease = sources.LeaseOf(source, request);
             lease = room is not null && LeaderOf(source.Partition) is { } leader ? lease with { MaxInFlight = room.LeftTo(leader) } : lease;
-            if (lease.MaxInFlight > 0 && !troubled.Contains(source.Partition)) // it may have something, and would say so again and again while polls leave it out
+            // waiting on a partition that polls skip would cause a busy loop
+            if (lease.MaxInFlight > 0 && !troubled.Contains(source.Partition))
             {
                 listening.Add(ListenAsync(source, lease.ToWait(wait), ready, any, enough.Token));
             }
@@ -269,7 +275,7 @@ internal sealed partial class GroupRequests
         }
         catch (OperationCanceledException)
         {
-            // another one was first, or the time is over
+            // Another partition responded first, or the wait timed out.
         }
     }
 
@@ -287,22 +293,25 @@ internal sealed partial class GroupRequests
         return [.. slices];
     }
 
-    /// <param name="Epoch">Of the assignment.</param>
-    /// <param name="AddedAt">None when the topic began with it.</param>
+    /// <param name="Epoch">The assignment epoch.</param>
+    /// <param name="AddedAt">None if the topic was created with this partition.</param>
     private sealed record Source(string Topic, TopicPartition Partition, int Epoch, UnixMillis AddedAt);
 
-    /// <param name="Member">Number of the member; 0 for who is none.</param>
+    /// <param name="Member">The member number; 0 for a non-member.</param>
     private sealed record Sources(GroupImage Group, int Member, IReadOnlyList<Source> Partitions, int MaxInFlight, TimeSpan? Visibility)
     {
         public bool IsExclusive => Visibility == LeaseRequest.Forever;
 
-        /// <summary>The member has got nothing of what was leased before. The poll whose answer was lost may reach a leader only now: what it leases there goes back with the next lease.</summary>
+        /// <summary>
+        /// Whether the member received none of its earlier leases. The lost poll may still reach a leader late; the next lease request
+        /// revokes what it leased.
+        /// </summary>
         public bool IsResumed { get; init; }
 
-        /// <summary>A topic that is created meanwhile may belong to it.</summary>
+        /// <summary>Whether a newly created topic could match the subscription.</summary>
         public bool MayGrow { get; init; }
 
-        /// <summary>Whether the caller may read the same in the group as it is now.</summary>
+        /// <summary>Returns whether the caller's partitions and the pause state are unchanged.</summary>
         public bool AreStill(GroupImage now) =>
             now.Version == Group.Version
             || (now.IsPaused == Group.IsPaused

@@ -10,7 +10,7 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Delivery;
 
-/// <summary>Positions: commits, resets, and where a group stands.</summary>
+/// <summary>Offset commits, resets and position queries.</summary>
 internal sealed partial class GroupRequests
 {
     public async ValueTask<Error> CommitAsync(CommitRequest request, CancellationToken cancellationToken)
@@ -129,7 +129,7 @@ internal sealed partial class GroupRequests
         return positions;
     }
 
-    /// <param name="group">Null: nobody's, which has everything before it.</param>
+    /// <param name="group">Null describes a group that has consumed nothing.</param>
     private async ValueTask<Result<GroupPartition>> StandAsync(GroupImage? group, string topic, TopicPartition partition, CancellationToken cancellationToken)
     {
         using OperationReply reply = await routes.OperateAsync(partition, GroupQuestion.Describe(group?.Id ?? default), cancellationToken);
@@ -187,7 +187,9 @@ internal sealed partial class GroupRequests
         }
     }
 
-    /// <summary>The group as a committer may use it: its members', or nobody's while it has members. A first commit from outside makes it.</summary>
+    /// <summary>
+    /// Resolves the committer. A non-member may commit only while the group is empty; its first commit creates the group.
+    /// </summary>
     private async ValueTask<Result<Committer>> CommitterAsync(CommitRequest request, CancellationToken cancellationToken)
     {
         if (request.Member is { } member)
@@ -202,7 +204,7 @@ internal sealed partial class GroupRequests
         {
             if (await FindBeyondEndAsync(request.Positions, cancellationToken) is { Code: not ErrorCode.None } wrong)
             {
-                return wrong; // a typing error makes no group
+                return wrong; // do not create a group for a mistyped offset
             }
 
             known = await membership.EnsureExistsAsync(request.Group, request.Type, GroupStart.Earliest, Assignor.Sticky, null, cancellationToken);
@@ -219,7 +221,7 @@ internal sealed partial class GroupRequests
             : new Committer(group, 0);
     }
 
-    /// <summary>None when every partition goes as far as its position.</summary>
+    /// <summary>Returns an error if any position is beyond its partition's end.</summary>
     private async ValueTask<Error> FindBeyondEndAsync(IReadOnlyList<CommittedPosition> positions, CancellationToken cancellationToken)
     {
         foreach (CommittedPosition position in positions)
@@ -238,12 +240,15 @@ internal sealed partial class GroupRequests
         return default;
     }
 
-    /// <summary>Of who changes a group without members: newer than any assignment there was. Nobody has one in a shared group, and its next poll must not be fenced.</summary>
+    /// <summary>
+    /// Returns the epoch for changing an empty group, which is newer than any past assignment. Shared groups use 0 so that their next poll
+    /// is not fenced.
+    /// </summary>
     private static int EpochOf(GroupImage group) => group.Type == GroupType.Shared ? 0 : group.Epoch;
 
     private static string? MemberOf(GroupImage group, TopicPartition partition) =>
         group.OwnerOf(partition) is { IsNobody: false } owner && group.TryGetMember(owner.Member, out MemberImage? member) ? member.Id.ToString() : null;
 
-    /// <param name="Member">0: somebody outside the group, which has no members.</param>
+    /// <param name="Member">0 for a non-member committing to an empty group.</param>
     private readonly record struct Committer(GroupImage Group, int Member);
 }

@@ -45,7 +45,7 @@ internal sealed partial class GroupRequests
     {
         SettleOrder order = new(group.Id, group.Name, request.Settlement, request.Delay, request.Reason, places.ConvertAll(i => request.Receipts[i]!.Value));
 
-        // Not cancelled: the caller would not know what holds.
+        // Not cancellable: the caller would not know the outcome.
         using OperationReply reply = await routes.OperateAsync(partition, order.ToOperation().In(request.Transaction), CancellationToken.None);
         SettleOutcome[]? settled = reply.Error.Code == ErrorCode.None ? SettleReply.Read(reply.Body.Span) : null;
         for (int i = 0; i < places.Count; i++)
@@ -54,7 +54,7 @@ internal sealed partial class GroupRequests
         }
     }
 
-    /// <summary>A receipt may name a topic that is deleted, or a partition that never was: then it is none.</summary>
+    /// <summary>Maps a leader's error for the caller. A receipt for a missing topic or partition becomes UnknownReceipt.</summary>
     private static Error WhyNot(Error error, TopicPartition partition) => error.Code switch
     {
         ErrorCode.None => new Error(ErrorCode.Internal,

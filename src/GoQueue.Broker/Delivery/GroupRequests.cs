@@ -13,14 +13,14 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Broker.Delivery;
 
 /// <summary>
-/// Consumer groups for callers of this node: who is a member is the coordinator's affair (<see cref="GroupMembership"/>), messages and positions are asked for at the
-/// leaders of the partitions, wherever they are.
+/// Implements the consumer group API. Membership requests go to the coordinator (<see cref="GroupMembership"/>); message and offset
+/// requests go to the partition leaders.
 /// </summary>
-/// <param name="traces">Null on a node that records nothing.</param>
-/// <param name="rankOf">Where polls begin: at partitions with the lowest number.</param>
+/// <param name="traces">Null if tracing is disabled.</param>
+/// <param name="rankOf">Ranks partitions; polls visit lower ranks first.</param>
 internal sealed partial class GroupRequests(GroupMembership membership, IPartitionRoutes routes, IMetadataLog metadata, TimeProvider time, TraceNotes? traces, Func<TopicPartition, GroupId, int> rankOf) : IGroupRequests
 {
-    /// <summary>Partitions asked at the same time when all of them are.</summary>
+    /// <summary>Maximum concurrent queries when querying all partitions.</summary>
     private const int AskedAtOnce = 64;
 
     public ValueTask<Result<Membership>> JoinAsync(JoinRequest request, CancellationToken cancellationToken) => membership.JoinAsync(request, cancellationToken);
@@ -46,7 +46,9 @@ internal sealed partial class GroupRequests(GroupMembership membership, IPartiti
         return default;
     }
 
-    /// <summary>Makes the partitions forget a group that is no more. Best effort: a position that stays is never used again, because a group of the same name has another id.</summary>
+    /// <summary>
+    /// Removes a deleted group's offsets, best effort. Leftover offsets are harmless because a re-created group gets a new id.
+    /// </summary>
     public async Task ForgetAsync(GroupImage deleted, CancellationToken cancellationToken)
     {
         foreach (GroupPartition read in (await PartitionsOfAsync(deleted, cancellationToken)).Where(static one => !one.Committed.IsNone))
@@ -55,7 +57,9 @@ internal sealed partial class GroupRequests(GroupMembership membership, IPartiti
         }
     }
 
-    /// <summary>Whether messages are kept that the group has done: were it forgotten, who comes back would get them again. Yes when some leader does not say.</summary>
+    /// <summary>
+    /// Returns whether deleting the group would redeliver retained messages that it has settled. Returns true if a leader does not respond.
+    /// </summary>
     public async Task<bool> WouldRepeatAsync(GroupImage group, CancellationToken cancellationToken)
     {
         foreach (TopicPartition[] some in metadata.Image.Topics.SelectMany(Partitions).Chunk(AskedAtOnce))
@@ -79,7 +83,8 @@ internal sealed partial class GroupRequests(GroupMembership membership, IPartiti
             return place.Error.Code != ErrorCode.None;
         }
 
-        using OperationReply all = await routes.OperateAsync(partition, GroupQuestion.Describe(default), cancellationToken); // nobody's group has everything before it
+        // the default group id lags by all messages
+        using OperationReply all = await routes.OperateAsync(partition, GroupQuestion.Describe(default), cancellationToken);
         return all.Error.Code != ErrorCode.None || PositionReply.Read(all.Body.Span) is not { } whole || whole.Lag > stand.Lag;
     }
 

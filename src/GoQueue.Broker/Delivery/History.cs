@@ -2,19 +2,22 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Broker.Delivery;
 
-/// <param name="Deliveries">How often the messages were handed out, as far as this leader knows; at least the failures.</param>
-/// <param name="Failures">How often that ended badly: returned as failed, or never settled. Survives a change of the leader.</param>
+/// <param name="Deliveries">The delivery count known to this leader; never less than the failure count.</param>
+/// <param name="Failures">The number of nacks and lease expiries. Survives a leader change.</param>
 internal readonly record struct History(int Deliveries, int Failures)
 {
-    /// <summary>Added to the failures of messages that were rejected within a transaction, once it is committed: nobody gets them again, and they are given up however often that has to be tried.</summary>
+    /// <summary>
+    /// A flag added to the failure count when a transactional rejection commits. Such messages are never redelivered, and dead-lettering is
+    /// retried until it succeeds.
+    /// </summary>
     public const int Rejection = 1 << 30;
 
     public bool IsRejected => Failures >= Rejection;
 
-    /// <summary>How often they failed, rejected or not.</summary>
+    /// <summary>The failure count without the rejection flag.</summary>
     public int FailureCount => IsRejected ? Failures - Rejection : Failures;
 
-    /// <summary>The lane that they were delivered in: neighbours of different lanes are never one run.</summary>
+    /// <summary>The priority lane of the delivery. A run never spans lanes.</summary>
     public PriorityLane Lane { get; init; }
 
     public History Delivered() => this with { Deliveries = Deliveries + 1 };

@@ -3,22 +3,22 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Delivery;
 
-/// <summary>Keeps messages that could not be worked on.</summary>
+/// <summary>Moves unprocessable messages to dead-letter topics.</summary>
 internal interface IDeadLetters
 {
     /// <summary>
-    /// Stores copies of the messages and settles them, in one transaction: both are done or neither is, whichever node dies meanwhile. None when it is committed. After any other answer the partition's
-    /// fold says what became of it, once the transaction has ended there.
+    /// Copies and settles the messages atomically, in one transaction. Returns None on commit. After an error, the partition state shows
+    /// the outcome once the transaction has ended.
     /// </summary>
     ValueTask<Error> MoveAsync(ILeaderPartition source, GivenUp messages);
 
-    /// <summary>A leadership begins: what the one before has begun to move stays where it is, unless it was committed.</summary>
-    /// <param name="open">Transactions that have a say in what a group has done in the partition.</param>
+    /// <summary>Aborts the previous leader's uncommitted move. Call on becoming leader.</summary>
+    /// <param name="open">Open transactions that affect a group's state in the partition.</param>
     void TakeOver(ILeaderPartition source, IReadOnlyList<ProducerIdentity> open);
 }
 
-/// <summary>Messages of one group that will not be delivered again.</summary>
-/// <param name="Group">Its name.</param>
-/// <param name="Reason">For whoever looks at the letters.</param>
+/// <summary>Messages that one group dead-letters.</summary>
+/// <param name="Group">The group name.</param>
+/// <param name="Reason">The reason recorded in the dead-lettered messages.</param>
 /// <param name="SettleAsync">Settles them as a part of the transaction.</param>
 internal sealed record GivenUp(MessageRun Run, string Group, string Reason, Func<ProducerIdentity, ValueTask<Error>> SettleAsync);

@@ -6,7 +6,7 @@ using GoQueue.Partitions.Lanes;
 
 namespace GoQueue.Broker.Delivery;
 
-/// <summary>What a feature may do with a partition that this node leads. Any thread.</summary>
+/// <summary>The operations that features can use on a locally led partition. Thread-safe.</summary>
 internal interface ILeaderPartition
 {
     TopicPartition Partition { get; }
@@ -19,37 +19,41 @@ internal interface ILeaderPartition
     /// <summary>Everything below may be read.</summary>
     Offset HighWatermark { get; }
 
-    /// <summary>Everything below may be given to groups: no transaction is open there.</summary>
+    /// <summary>The last stable offset. No transaction is open below it, so groups may read up to it.</summary>
     Offset StableEnd { get; }
 
     Offset LogStart { get; }
 
-    /// <summary>Everything appended is below.</summary>
+    /// <summary>The offset that the next record will get.</summary>
     Offset LogEnd { get; }
 
-    /// <summary>Where the messages of each priority are, of all that may be read.</summary>
+    /// <summary>The index of readable messages by priority.</summary>
     LanePart Lanes { get; }
 
-    /// <summary>Looks at the fold inside a turn. The refusal, when the partition has failed or is closed.</summary>
+    /// <summary>Reads the partition state on the partition loop. Returns an error if the partition has failed or is closed.</summary>
     Task<Result<T>> InspectAsync<T>(Func<PartitionState, T> look);
 
-    /// <summary>Appends state records that were decided under a leadership; answered when they are committed. Takes over the batch.</summary>
+    /// <summary>Appends state records decided in the given leader epoch and completes on commit. Takes ownership of the batch.</summary>
     ValueTask<PublishReceipt> AppendStateAsync(SharedBuffer batch, LeaderEpoch decidedIn);
 
     /// <summary>
-    /// Whether this node led the partition in that epoch at some time after the call. To be asked before a consumer is told what only the newest leader knows: one that was deposed and
-    /// has not heard of it would hand out again what was acknowledged at the next (ADR 0013).
+    /// Confirms that this node led the partition in the epoch at some time after the call. Call before returning leader-only state: a stale
+    /// leader would redeliver messages acknowledged at its successor (ADR 0013).
     /// </summary>
     Task<bool> ProveLeadershipAsync(LeaderEpoch epoch);
 
-    /// <summary>Where the partition begins and ends, proved like that.</summary>
+    /// <summary>Returns the start and end offsets after confirming leadership.</summary>
     ValueTask<Result<PartitionOffsets>> OffsetsAsync(CancellationToken cancellationToken);
 
     ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken cancellationToken);
 
-    /// <summary>Returns when the record at the position may be committed, when the time is over, when this node ceases to lead, or when the token is cancelled.</summary>
+    /// <summary>
+    /// Waits until the record at the position may be committed. Also returns on timeout, cancellation or loss of leadership.
+    /// </summary>
     ValueTask WaitForCommitAsync(Offset position, TimeSpan timeout, CancellationToken cancellationToken);
 
-    /// <summary>As the other, when there may be something for groups at or behind the position.</summary>
+    /// <summary>
+    /// Waits until groups may have messages at or after the position. Also returns on timeout, cancellation or loss of leadership.
+    /// </summary>
     ValueTask WaitForMessagesAsync(Offset position, TimeSpan timeout, CancellationToken cancellationToken);
 }

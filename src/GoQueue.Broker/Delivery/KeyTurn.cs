@@ -2,22 +2,22 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Delivery;
 
-/// <summary>One key of a group that keeps the order of keys: some of its messages are at work, later ones wait for those.</summary>
+/// <summary>The ordering state of one key: its active messages and the later ones that they block.</summary>
 internal sealed class KeyTurn
 {
-    private PriorityQueue<(MessageRun Message, TimeSpan Until), Offset>? behind; // most keys have nothing here
+    private PriorityQueue<(MessageRun Message, TimeSpan Until), Offset>? behind; // null for most keys
 
     /// <summary>The one delivery that has messages of the key; null while the next one waits for a consumer.</summary>
     public long? Delivery { get; set; }
 
-    /// <summary>Messages that are leased, about to be settled, or that one.</summary>
+    /// <summary>Counts messages that are leased, being settled, or next in line for a consumer.</summary>
     public int AtWork { get; set; }
 
     public bool HasBehind => behind?.Count > 0;
 
     public void Hold(in MessageRun message, TimeSpan until) => (behind ??= new()).Enqueue((message, until), message.First);
 
-    /// <summary>The earliest that waits, whatever came in between.</summary>
+    /// <summary>Peeks at the blocked message with the lowest offset.</summary>
     public bool TryPeek(out MessageRun message, out TimeSpan until)
     {
         (message, until) = HasBehind ? behind!.Peek() : default;

@@ -9,17 +9,17 @@ using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Delivery;
 
-/// <summary>What waits of each priority in a partition, for groups that have a place there: how much, and how urgent it is.</summary>
+/// <summary>Reports a partition's backlog per priority and its urgency, for groups with an offset there.</summary>
 internal static class LaneTable
 {
-    /// <summary>Settled ranges that are counted in one turn: publishes wait for it.</summary>
+    /// <summary>Settled ranges counted per turn. Bounded because counting blocks publishes.</summary>
     private const int RangesInTurn = 1000;
 
-    /// <summary>Of a partition that has nothing urgent.</summary>
+    /// <summary>The rank of a partition without urgent messages.</summary>
     public const int UsualRank = 2;
 
-    /// <summary>0 for a partition that has critical messages, 1 for high ones.</summary>
-    /// <param name="nextOf">From where on messages of a lane may wait.</param>
+    /// <summary>Returns 0 if the partition has critical messages, 1 if it has high-priority messages, otherwise 2.</summary>
+    /// <param name="nextOf">Returns a lane's first possibly pending offset.</param>
     public static int RankOf(ILeaderPartition partition, Func<PriorityLane, Offset> nextOf)
     {
         Offset end = partition.StableEnd;
@@ -27,7 +27,7 @@ internal static class LaneTable
         return urgent < 0 ? UsualRank : urgent;
     }
 
-    /// <param name="deliveryOf">What the group works on here, if anything.</param>
+    /// <param name="deliveryOf">Returns the group's active delivery, if any.</param>
     public static async ValueTask<OperationReply> DescribeAsync(ILeaderPartition partition, Func<GroupId, GroupDelivery?> deliveryOf)
     {
         Offset start = partition.LogStart;
@@ -74,7 +74,7 @@ internal static class LaneTable
         return new LanesReply(figures).ToReply();
     }
 
-    /// <summary>By lane number.</summary>
+    /// <summary>Counts the messages in the range, indexed by lane.</summary>
     private static long[] Count(PartitionState state, OffsetRange range)
     {
         long[] messages = new long[5];

@@ -2,7 +2,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Delivery;
 
-/// <summary>Consecutive messages that one consumer works on, all with the same history.</summary>
+/// <summary>Consecutive messages leased to one consumer, all with the same attempt counts.</summary>
 internal sealed class Lease(long delivery, Offset first, int count, in History history, string consumer)
 {
     public long Delivery { get; } = delivery;
@@ -17,6 +17,6 @@ internal sealed class Lease(long delivery, Offset first, int count, in History h
 
     public string Consumer { get; } = consumer;
 
-    /// <summary>Monotonic; then the messages go to somebody else.</summary>
+    /// <summary>The monotonic time at which the messages become available for redelivery.</summary>
     public TimeSpan ExpiresAt { get; set; }
 }

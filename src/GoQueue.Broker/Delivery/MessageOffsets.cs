@@ -3,12 +3,12 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Broker.Delivery;
 
-/// <summary>Which offsets of stored batches hold messages: not those of state records, nor those that compaction left empty.</summary>
+/// <summary>Finds the offsets in stored batches that hold messages, excluding state records and compaction gaps.</summary>
 internal static class MessageOffsets
 {
-    /// <summary>Adds the ranges within <c>[from, upTo)</c>, in order; neighbours become one.</summary>
-    /// <param name="slices">All that is stored there.</param>
-    /// <param name="holes">Gets the ranges that hold nothing at all any more.</param>
+    /// <summary>Adds the message ranges within <c>[from, upTo)</c> in order, merging adjacent ones.</summary>
+    /// <param name="slices">All stored batches of the range.</param>
+    /// <param name="holes">Receives the ranges whose records no longer exist.</param>
     public static void AddTo(List<OffsetRange> ranges, IReadOnlyList<BufferSlice> slices, Offset from, Offset upTo, List<OffsetRange> holes)
     {
         Offset passed = from;
@@ -33,7 +33,7 @@ internal static class MessageOffsets
         Add(holes, passed, upTo);
     }
 
-    /// <summary>As <see cref="AddTo"/>, of one data batch.</summary>
+    /// <summary>Like <see cref="AddTo"/>, for one data batch.</summary>
     public static void AddBatch(List<OffsetRange> ranges, ReadOnlySpan<byte> batch, Offset from, Offset upTo, List<OffsetRange> holes)
     {
         RecordBatchHeader header = new(batch);

@@ -2,7 +2,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Delivery;
 
-/// <summary>Consecutive messages with the same history.</summary>
+/// <summary>Consecutive messages with the same attempt counts.</summary>
 internal readonly record struct MessageRun(Offset First, int Count, History History)
 {
     public Offset End => First + Count;

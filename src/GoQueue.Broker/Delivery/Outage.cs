@@ -3,23 +3,24 @@ using GoQueue.Core;
 namespace GoQueue.Broker.Delivery;
 
 /// <summary>
-/// Keeps an outage from draining a partition into its dead letters: when so many messages in a row came to their last attempt and not one was acknowledged, it is not the
-/// messages. Further ones are tried again, at the longest pause, until something works.
+/// Prevents a consumer outage from dead-lettering a whole partition. If many consecutive messages exhaust their attempts with no
+/// acknowledgement in between, the consumer is assumed to be at fault. Further messages are retried at the longest backoff until one is
+/// acknowledged.
 /// </summary>
 internal sealed class Outage
 {
-    /// <summary>Dead letters in a row without one acknowledgement.</summary>
+    /// <summary>The maximum number of messages dead-lettered with no acknowledgement in between.</summary>
     public const int Threshold = 1000;
 
-    /// <summary>Why a message is not among the dead letters yet.</summary>
+    /// <summary>The error reported while dead-lettering is suspended.</summary>
     public static readonly Error Refusal = new(ErrorCode.Overloaded,
         "every delivery is failing: dead-lettering is suspended until a message is acknowledged");
 
     private long ended;
 
-    /// <summary>Something was acknowledged.</summary>
+    /// <summary>Resets the breaker after an acknowledgement.</summary>
     public void Worked() => Volatile.Write(ref ended, 0);
 
-    /// <summary>Whether messages at their last attempt may end as dead letters.</summary>
+    /// <summary>Counts messages that have exhausted their attempts and returns whether they may be dead-lettered.</summary>
     public bool MayEnd(int messages) => Interlocked.Add(ref ended, messages) <= Threshold;
 }

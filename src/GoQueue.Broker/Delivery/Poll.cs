@@ -7,8 +7,8 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Broker.Delivery;
 
-/// <summary>The answer to one poll while it is put together.</summary>
-/// <param name="isCompacted">Another read of the same batches may bring other messages of them.</param>
+/// <summary>Builds the response to one poll.</summary>
+/// <param name="isCompacted">Whether the topic is compacted, so that rereading a batch may return different records.</param>
 internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan visibility, bool isCompacted) : IDisposable
 {
     private readonly List<BufferSlice> slices = [];
@@ -32,7 +32,9 @@ internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan visibil
     /// <summary>Messages leased by this poll, by lane number.</summary>
     public int[] ByLane { get; } = new int[5];
 
-    /// <summary>Monotonic. The time counts from the first lease: how long it took to find that is not the consumer's.</summary>
+    /// <summary>
+    /// Returns the monotonic expiry time. It counts from the first lease, so that search time is not charged to the consumer.
+    /// </summary>
     public TimeSpan ExpiresAt(TimeSpan now) => expiresAt ??= visibility == LeaseRequest.Forever ? TimeSpan.MaxValue : now + visibility;
 
     public void Add(Lease lease)
@@ -42,19 +44,17 @@ internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan visibil
         messages += lease.Count;
     }
 
-    /// <summary>Whether the answer has the batches of the range already, which another message of them brought.</summary>
+    /// <summary>Returns whether the response already contains the batches of the range.</summary>
     public bool Carries(Offset first, Offset end) => !isCompacted && carried.Exists(range => range.First <= first && end <= range.End);
 
-    /// <summary>
-    /// Keeps what a read found, each batch once: a read for one message often brings batches that came with another. What is behind the newest lease is not sent.
-    /// </summary>
+    /// <summary>Adds a read's batches to the response, skipping those already added and those after the newest lease.</summary>
     public void Carry(FetchResult read)
     {
         Offset leasedTo = Leases[^1].First + Leases[^1].Count;
         Offset carriedTo = leasedTo;
         foreach (BufferSlice slice in read.Slices)
         {
-            int first = 0; // of the batches that are new
+            int first = 0; // start of the batches to keep
             int at = 0;
             foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(slice.Span))
             {
@@ -76,7 +76,7 @@ internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan visibil
         carried.Add(new OffsetRange(FirstOf(read.Slices[0]), carriedTo));
     }
 
-    /// <summary>Keeps of a read only the batches that hold something of the leases from a place on, which may lie far apart.</summary>
+    /// <summary>Adds only the batches that overlap the leases from the given index on. These leases may be far apart.</summary>
     public void CarryLeased(FetchResult read, int from)
     {
         foreach (BufferSlice slice in read.Slices)
@@ -101,8 +101,10 @@ internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan visibil
         }
     }
 
-    /// <summary>Leases in offset order, and the batches too, unless they go by lane. Hands the slices over.</summary>
-    /// <param name="isByLane">Batches of urgent messages first.</param>
+    /// <summary>
+    /// Builds the response and transfers ownership of the slices. Leases are in offset order, as are batches unless sorted by priority.
+    /// </summary>
+    /// <param name="isByLane">Whether to put higher-priority batches first.</param>
     public OperationReply ToReply(UnixMillis expires, bool isByLane)
     {
         Leases.Sort(static (one, other) => one.First.CompareTo(other.First));
@@ -131,7 +133,7 @@ internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan visibil
         {
             foreach (BufferSlice slice in inLogOrder)
             {
-                int first = 0; // of the batches that belong here
+                int first = 0; // start of this lane's batches
                 int at = 0;
                 foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(slice.Span))
                 {

@@ -3,8 +3,8 @@ using GoQueue.Core;
 namespace GoQueue.Broker.Delivery;
 
 /// <summary>
-/// What a dead-letter topic did not take. When that is not the fault of the message, such as a full disk, the topic is asked again after a pause that grows, and not for each message: those rest meanwhile
-/// and the others are delivered. Under the gate of the delivery.
+/// Tracks rejections by a dead-letter topic. After a retriable error such as a full disk, all dead-lettering backs off exponentially
+/// instead of retrying per message. Other messages are still delivered. Guarded by the delivery's lock.
 /// </summary>
 internal sealed class RefusedLetters
 {
@@ -17,20 +17,20 @@ internal sealed class RefusedLetters
     private TimeSpan until;
     private TimeSpan toldUntil;
 
-    /// <summary>A message that is not among the dead letters yet; none when all are that were to be.</summary>
+    /// <summary>The offset of the last message that could not be dead-lettered; None if there has been none.</summary>
     public Offset Message { get; private set; } = Offset.None;
 
-    /// <summary>The last refusal.</summary>
+    /// <summary>The most recent error.</summary>
     public Error Why { get; private set; }
 
-    /// <summary>How long the topic is left alone; zero when it may be asked.</summary>
+    /// <summary>Returns the remaining backoff; zero if a retry is allowed.</summary>
     public TimeSpan RestAt(TimeSpan now) => until > now ? until - now : TimeSpan.Zero;
 
-    /// <summary>True when the log is to have it: now and then.</summary>
+    /// <summary>Records a failure. Returns true if it should be logged, which is rate-limited.</summary>
     public bool Note(Offset message, Error why, TimeSpan now)
     {
         (Message, Why) = (message, why);
-        if (ErrorCodes.IsRetriable(why.Code) && until <= now) // of those that were asked together, the first counts
+        if (ErrorCodes.IsRetriable(why.Code) && until <= now) // concurrent failures count once
         {
             TimeSpan pause = FirstPause * (1 << Math.Min(inARow++, 10));
             until = now + (pause < LongestPause ? pause : LongestPause);
@@ -41,6 +41,6 @@ internal sealed class RefusedLetters
         return isNews;
     }
 
-    /// <summary>The topic took a message.</summary>
+    /// <summary>Resets the backoff after a successful write.</summary>
     public void Taken() => (inARow, until) = (0, TimeSpan.Zero);
 }

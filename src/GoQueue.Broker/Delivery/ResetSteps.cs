@@ -4,15 +4,15 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Delivery;
 
-/// <summary>What is recorded of a reset, whatever the topic says: a line for each stretch of offsets, however many messages it has.</summary>
+/// <summary>Records trace events for an offset reset, regardless of the topic's sampling. Writes one event per offset range.</summary>
 internal static class ResetSteps
 {
-    /// <summary>Of a name, which a token may make any length; what is longer is cut.</summary>
+    /// <summary>Maximum name length in characters. Longer names, which tokens can contain, are truncated.</summary>
     private const int MaxLetters = 200;
 
-    /// <param name="before">What the group had done before it, up to <paramref name="to"/>.</param>
-    /// <param name="to">None: the partition has forgotten the group.</param>
-    /// <param name="by">A user, or an address.</param>
+    /// <param name="before">The group's state before the reset, up to <paramref name="to"/>.</param>
+    /// <param name="to">None if the group's offset was removed.</param>
+    /// <param name="by">The user or address that requested the reset.</param>
     public static void Reset(this TraceNotes traces, GroupId group, TopicPartition partition, GroupMessages before, Offset to, string? by)
     {
         TraceNote note = new(TraceStep.Skipped, partition, default, 0, traces.Now) { IsForced = true, Group = group, By = by is { Length: > MaxLetters } ? by[..MaxLetters] : by };
@@ -23,7 +23,7 @@ internal static class ResetSteps
             return;
         }
 
-        foreach (OffsetRange done in before.Settled) // out of order: these were not skipped
+        foreach (OffsetRange done in before.Settled) // settled out of order, so not skipped
         {
             traces.AddStretch(note, from, done.First);
             from = Offset.Max(from, done.End);

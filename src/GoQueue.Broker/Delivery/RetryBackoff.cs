@@ -3,7 +3,9 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Delivery;
 
-/// <summary>How long a failed message rests: longer after each failure, as the topic says, with a spread so that what failed together does not come back together.</summary>
+/// <summary>
+/// Computes the redelivery backoff from the topic's settings and the failure count. Jitter spreads out messages that failed together.
+/// </summary>
 internal static class RetryBackoff
 {
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(1);
@@ -13,14 +15,18 @@ internal static class RetryBackoff
     /// <param name="failures">1 or more.</param>
     public static TimeSpan After(TopicSettings topic, int failures, Offset message) => After(topic, topic.RetryBackoffMillis, failures, message);
 
-    /// <summary>The same of a message that could not be given up: a topic without a backoff would deliver it again and again.</summary>
+    /// <summary>
+    /// Returns the backoff for a message that could not be dead-lettered. Enforces a minimum, to avoid a redelivery loop on topics without
+    /// backoff.
+    /// </summary>
     public static TimeSpan AfterLast(TopicSettings topic, int failures, Offset message) => After(topic, Math.Max(topic.RetryBackoffMillis, LeastAtTheEnd), failures, message);
 
     private static TimeSpan After(TopicSettings topic, double first, int failures, Offset message)
     {
         double grown = first * (topic.RetryBackoffType == RetryBackoffType.Linear ? failures : 1L << Math.Min(failures - 1, MaxDoublings));
         double rest = Math.Min(grown, Math.Max(Longest.TotalMilliseconds, first));
-        uint spread = Murmur3.Hash(BitConverter.GetBytes(message.Value ^ failures)) % 200; // the same for every try to say it
+        // deterministic, so retries compute the same value
+        uint spread = Murmur3.Hash(BitConverter.GetBytes(message.Value ^ failures)) % 200;
         return TimeSpan.FromMilliseconds(rest * (0.9 + (spread / 1000.0)));
     }
 }

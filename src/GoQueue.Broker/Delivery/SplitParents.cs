@@ -8,7 +8,8 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Broker.Delivery;
 
 /// <summary>
-/// Whether a group that keeps the order of keys may begin with an added partition: it has done what the keys left behind in the partitions they came from (Z2, Z4).
+/// Checks whether an order-preserving group may start an added partition. It must first settle the messages written to the ancestor
+/// partitions before the split (Z2, Z4).
 /// </summary>
 internal sealed class SplitParents(IMetadataLog metadata, Func<IPartitionRoutes> routes)
 {

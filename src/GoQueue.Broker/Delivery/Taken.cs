@@ -1,10 +1,10 @@
 namespace GoQueue.Broker.Delivery;
 
 /// <summary>Messages taken out of their leases to be settled.</summary>
-/// <param name="Places">The receipts that name them, by their place in the request.</param>
+/// <param name="Places">The indexes of their receipts in the request.</param>
 internal readonly record struct Taken(MessageRun Run, List<int> Places)
 {
-    /// <summary>Neighbours with the same history become one, so that a thousand receipts cost as much as a few.</summary>
+    /// <summary>Merges adjacent runs with equal attempt counts, so that many receipts cost as little as a few.</summary>
     public static List<Taken> Joined(List<Taken> taken)
     {
         taken.Sort(static (one, other) => one.Run.First.CompareTo(other.Run.First));

@@ -3,7 +3,9 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Delivery;
 
-/// <summary>Partitions whose leader did not answer a moment ago: polls leave them out for a while, so that the others are delivered as if nothing had happened.</summary>
+/// <summary>
+/// Tracks partitions whose leader recently failed to respond. Polls skip them briefly so that other partitions are not delayed.
+/// </summary>
 internal sealed class TroubledPartitions(TimeProvider time)
 {
     private static readonly TimeSpan Rest = TimeSpan.FromMilliseconds(500);

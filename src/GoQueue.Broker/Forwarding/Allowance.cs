@@ -1,6 +1,6 @@
 namespace GoQueue.Broker.Forwarding;
 
-/// <summary>A number of requests and a number of bytes that may be under way at one time.</summary>
+/// <summary>Limits the number and total size of in-flight requests.</summary>
 internal sealed class Allowance(int maxRequests, long maxBytes)
 {
     private int requests;
@@ -8,7 +8,7 @@ internal sealed class Allowance(int maxRequests, long maxBytes)
 
     public int Requests => Volatile.Read(ref requests);
 
-    /// <summary>One request of any size always fits when nothing else is under way.</summary>
+    /// <summary>Tries to admit a request. A request of any size is admitted when none is in flight.</summary>
     public bool TryEnter(long size)
     {
         bool fitsCount = Interlocked.Increment(ref requests) <= maxRequests;

@@ -5,7 +5,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Forwarding;
 
-/// <summary>What a forwarded call asks for. Numbers are part of the peer protocol.</summary>
+/// <summary>The kind of a forwarded request. The values are part of the peer protocol.</summary>
 internal enum ForwardedCall : byte
 {
     Publish = 1,
@@ -16,24 +16,26 @@ internal enum ForwardedCall : byte
     Operation = 6,
 }
 
-/// <summary>The head of every forwarded call; a batch follows it for a publish, the body for an operation (docs/internals/forwarding.md).</summary>
-/// <param name="MetadataVersion">Of the sender: the receiver knows at least as much before it refuses.</param>
+/// <summary>
+/// The header of a forwarded request. It is followed by the batch of a publish or the body of an operation (docs/internals/forwarding.md).
+/// </summary>
+/// <param name="MetadataVersion">The sender's metadata version. The receiver catches up to it before rejecting the request.</param>
 /// <param name="TraceParent">W3C trace context of the request; empty without.</param>
-/// <param name="Acks">Of a publish; of a fetch none when it may read uncommitted messages.</param>
-/// <param name="Position">Of a fetch its offset, of a search its time, of an operation its kind.</param>
-/// <param name="MaxBytes">Of a fetch; of a publish the partitions that were known, as of <see cref="PublishRequest"/>.</param>
-/// <param name="WaitMillis">Of a fetch or an operation.</param>
-/// <param name="LastEpoch">Of a fetch: the epoch of the record before its offset, as the reader saw it; -1 when it said none.</param>
+/// <param name="Acks">The acks level of a publish. For a fetch, None allows uncommitted reads.</param>
+/// <param name="Position">The offset of a fetch, the timestamp of a lookup, or the kind of an operation.</param>
+/// <param name="MaxBytes">The size limit of a fetch. For a publish, the known partition count from <see cref="PublishRequest"/>.</param>
+/// <param name="WaitMillis">The long-poll time of a fetch or an operation.</param>
+/// <param name="LastEpoch">For a fetch, the leader epoch that the reader saw for the preceding record; -1 if not given.</param>
 internal readonly record struct ForwardedMessage(
     ForwardedCall Call, TopicPartition Partition, long MetadataVersion, string TraceParent, Acks Acks = Acks.All, long Position = 0, int MaxBytes = 0, int WaitMillis = 0, int LastEpoch = -1)
 {
     private const byte Version = 1;
-    private const byte FetchVersion = 2; // 1 without the epochs
+    private const byte FetchVersion = 2; // version 1 has no epochs
     private const int FixedSize = 1 + 1 + 16 + 4 + 8 + 1 + 8 + 4 + 4 + 1;
     private const int EpochSize = 4;
     private const int MaxTraceBytes = byte.MaxValue;
 
-    /// <summary>The head, and room for <paramref name="bodyBytes"/> after it.</summary>
+    /// <summary>Writes the header into a buffer with <paramref name="bodyBytes"/> of space after it.</summary>
     public SharedBuffer Write(int bodyBytes, out int headBytes)
     {
         int trace = Encoding.UTF8.GetByteCount(TraceParent);
@@ -66,7 +68,7 @@ internal readonly record struct ForwardedMessage(
         return buffer;
     }
 
-    /// <summary>Codes: MalformedRequest, UnsupportedBatchVersion (a node of another version sent it).</summary>
+    /// <summary>Errors: MalformedRequest, UnsupportedBatchVersion (a node of another version sent it).</summary>
     public static Result<ForwardedMessage> Read(ReadOnlySpan<byte> from, out int headBytes)
     {
         headBytes = 0;

@@ -4,12 +4,14 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Forwarding;
 
-/// <summary>Messages of a forwarded publish that were there already; they follow the head of its answer (docs/internals/forwarding.md).</summary>
+/// <summary>
+/// Encodes the duplicate messages of a forwarded publish, which follow the response header (docs/internals/forwarding.md).
+/// </summary>
 internal static class ForwardedRepeats
 {
     private const int Size = 4 + 8 + 8;
 
-    /// <summary>Null when there are none.</summary>
+    /// <summary>Encodes the duplicates, or returns null if there are none.</summary>
     public static IReadOnlyList<BufferSlice>? Write(in PublishReceipt receipt)
     {
         if (receipt.Repeats is not { } repeats)
@@ -29,7 +31,7 @@ internal static class ForwardedRepeats
         return [BufferSlice.CopyOf(to)];
     }
 
-    /// <summary>Null of nothing, and of what is cut short.</summary>
+    /// <summary>Parses the duplicates. Returns null for empty or truncated input.</summary>
     public static RepeatedMessage[]? Read(ReadOnlySpan<byte> from)
     {
         if (from.IsEmpty || from.Length % Size != 0)

@@ -5,15 +5,15 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Forwarding;
 
-/// <summary>The head of every answer to a forwarded call; the batches of a fetch follow it.</summary>
+/// <summary>The header of the response to a forwarded request. For a fetch, the batches follow it.</summary>
 /// <param name="First">Base offset of a publish, next offset of a fetch, start of the log, the found offset, or the bytes of an operation's body.</param>
-/// <param name="Second">Timestamp of a publish, high watermark of the others.</param>
-/// <param name="Third">Start of the log of a fetch; of an offsets call how far the last stable offset is behind the high watermark.</param>
-/// <param name="LastEpoch">Of a fetch: the epoch of the record before its next offset; -1 when it is not known.</param>
+/// <param name="Second">The timestamp for a publish, otherwise the high watermark.</param>
+/// <param name="Third">For a fetch, the log start offset. For an offsets request, the high watermark minus the last stable offset.</param>
+/// <param name="LastEpoch">For a fetch, the leader epoch of the record before the next offset; -1 if unknown.</param>
 internal readonly record struct ForwardedReply(Error Error, long First, long Second, long Third, int Replicas, bool Flushed, int LastEpoch = -1)
 {
     private const byte Version = 1;
-    private const byte FetchVersion = 2; // the epoch stands where a publish has its replicas
+    private const byte FetchVersion = 2; // stores the epoch in the replica count field
     private const int FixedSize = 1 + 4 + 8 + 8 + 8 + 4 + 1 + 2;
     private const int MaxDetailBytes = 4096;
 
@@ -29,14 +29,14 @@ internal readonly record struct ForwardedReply(Error Error, long First, long Sec
     public static ForwardedReply Of(Result<Offset> result) =>
         result.TryGet(out Offset offset, out Error error) ? new(default, offset.Value, 0, 0, 0, false) : Refused(error);
 
-    /// <summary>The body and the batches follow the head.</summary>
+    /// <summary>Builds the header that precedes an operation's body and batches.</summary>
     public static ForwardedReply Of(OperationReply reply) => new(reply.Error, reply.Body.Length, 0, 0, 0, false);
 
     public static ForwardedReply Refused(Error error) => new(error, Offset.None.Value, Offset.None.Value, Offset.None.Value, 0, false);
 
     public PublishReceipt ToReceipt() => new(Error, new Offset(First), new UnixMillis(Second), Replicas, Flushed);
 
-    /// <param name="isFetch">With the epoch, which the reader of a publish would take for a number of replicas.</param>
+    /// <param name="isFetch">Whether to write the leader epoch in the field that a publish uses for the replica count.</param>
     public SharedBuffer Write(bool isFetch = false)
     {
         string detail = Error.Detail ?? string.Empty;
@@ -56,7 +56,7 @@ internal readonly record struct ForwardedReply(Error Error, long First, long Sec
         return buffer;
     }
 
-    /// <summary>What a node of another version or a damaged one says is not guessed at: the code is Internal.</summary>
+    /// <summary>Parses the header. Returns Internal for an unknown version or corrupt data.</summary>
     public static Result<ForwardedReply> Read(ReadOnlySpan<byte> from, out int headBytes)
     {
         headBytes = 0;
@@ -69,7 +69,7 @@ internal readonly record struct ForwardedReply(Error Error, long First, long Sec
         ErrorCode code = (ErrorCode)BinaryPrimitives.ReadInt32LittleEndian(from[1..]);
         if (!Enum.IsDefined(code))
         {
-            code = ErrorCode.Internal; // of a newer version
+            code = ErrorCode.Internal; // a code from a newer version
         }
 
         Error error = code == ErrorCode.None ? default : new Error(code, Encoding.UTF8.GetString(from[FixedSize..headBytes]));

@@ -7,8 +7,8 @@ using GoQueue.Metadata;
 namespace GoQueue.Broker.Forwarding;
 
 /// <summary>
-/// Answers what other nodes pass on. Only from what this node leads: whoever does not lead says so, and the node that took the request looks
-/// anew. What is under way for others is bounded.
+/// Serves requests forwarded by other nodes, up to an in-flight limit. If this node is not the leader it returns an error, and the sender
+/// looks up the leader again.
 /// </summary>
 internal sealed class ForwardedRequests
 {
@@ -30,7 +30,7 @@ internal sealed class ForwardedRequests
         underWay = new Allowance(Math.Max(options.MaxRequests, 1 << 14), options.MaxBytes);
     }
 
-    /// <summary>From now on this node takes forwarded requests.</summary>
+    /// <summary>Starts accepting forwarded requests.</summary>
     public static void Serve(IPeerTransport peers, IPartitionRequests here, IMetadataLog metadata, ForwardingOptions options, TimeProvider time, ForwardingMetrics metrics)
     {
         ForwardedRequests requests = new(here, metadata, options, time, metrics);
@@ -55,7 +55,7 @@ internal sealed class ForwardedRequests
         ErrorCode outcome = ErrorCode.Internal;
         try
         {
-            // Until the first await nothing may come in between: publishes are stored in the order in which they arrived.
+            // Do not await before this call: publishes must be stored in arrival order.
             (ForwardedReply reply, IReadOnlyList<BufferSlice>? body) = await ServeAsync(message, call.Payload, head, cancellationToken);
             outcome = reply.Error.Code;
             return new PeerReply(reply.Write(isFetch: message.Call == ForwardedCall.Fetch && call.Payload.Span[0] > 1), body);
@@ -69,7 +69,7 @@ internal sealed class ForwardedRequests
 
     private async ValueTask<(ForwardedReply Reply, IReadOnlyList<BufferSlice>? Body)> ServeAsync(ForwardedMessage message, SharedBuffer payload, int head, CancellationToken cancellationToken)
     {
-        long known = metadata.Image.Version; // before the request is refused: what comes meanwhile is news
+        long known = metadata.Image.Version; // read before the attempt, so that a concurrent update triggers a retry
         switch (message.Call)
         {
             case ForwardedCall.Publish:
@@ -135,7 +135,10 @@ internal sealed class ForwardedRequests
         ? here.LogStartAsync(message.Partition, cancellationToken)
         : here.OffsetForTimeAsync(message.Partition, new UnixMillis(message.Position), cancellationToken);
 
-    /// <summary>After a refusal that may come from old metadata: true when this node knows now what the sender knew.</summary>
+    /// <summary>
+    /// After an error that stale metadata could cause, waits for the sender's metadata version. Returns true if the request should be
+    /// retried.
+    /// </summary>
     private async ValueTask<bool> LearnedMoreAsync(ForwardedMessage message, long known, ErrorCode code, CancellationToken cancellationToken)
     {
         if (code is not (ErrorCode.NotLeader or ErrorCode.UnknownTopic or ErrorCode.UnknownPartition) || known >= message.MetadataVersion)
@@ -162,7 +165,7 @@ internal sealed class ForwardedRequests
 
     private static TimeSpan Bounded(TimeSpan wait) => wait < ForwardingOptions.MaxPoll ? wait : ForwardingOptions.MaxPoll;
 
-    /// <summary>What happens here belongs to the trace that the client began.</summary>
+    /// <summary>Starts an activity that continues the client's distributed trace.</summary>
     private static Activity? Continue(in ForwardedMessage message) =>
         message.TraceParent.Length > 0 ? new Activity("goqueue.forwarded").SetParentId(message.TraceParent).Start() : null;
 }

@@ -3,7 +3,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Forwarding;
 
-/// <summary>Requests passed on to other nodes, and those taken from them. Per request, never per message.</summary>
+/// <summary>Metrics for requests forwarded to and from other nodes. Updated per request, never per message.</summary>
 internal sealed class ForwardingMetrics : IDisposable
 {
     private readonly Meter meter;

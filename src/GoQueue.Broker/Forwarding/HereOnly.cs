@@ -3,7 +3,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Forwarding;
 
-/// <summary>The routes of a broker without a cluster: everything is here.</summary>
+/// <summary>Routing for a standalone broker, where every partition is local.</summary>
 public sealed class HereOnly(IPartitionRequests here) : IPartitionRoutes
 {
     public IPartitionRequests Here => here;

@@ -4,19 +4,22 @@ using Endpoint = GoQueue.Metadata.Brokers.Endpoint;
 
 namespace GoQueue.Broker.Forwarding;
 
-/// <summary>Partitions wherever their leader is: what the REST interface and the simple gRPC calls are served from. Streams use <see cref="Here"/>, and their clients go to the leader themselves.</summary>
+/// <summary>
+/// Routes partition requests to the leader, local or remote. Used by REST and unary gRPC calls. Streams use <see cref="Here"/> because
+/// their clients connect to the leader directly.
+/// </summary>
 public interface IPartitionRoutes : IPartitionRequests
 {
-    /// <summary>Only what this node leads; the rest answers NotLeader.</summary>
+    /// <summary>Serves only the partitions that this node leads, and returns NotLeader for the others.</summary>
     IPartitionRequests Here { get; }
 
     /// <summary>Whether this node leads the partition, as far as it knows now.</summary>
     bool LeadsHere(TopicPartition partition);
 
-    /// <summary>Where a client that was answered NotLeader should go; null when nobody leads now, or nobody knows.</summary>
+    /// <summary>Returns the redirect target for a NotLeader error, or null if no leader is known.</summary>
     LeaderHint? LeaderOf(TopicPartition partition);
 }
 
-/// <summary>Who leads a partition, and where that node takes gRPC calls.</summary>
-/// <param name="Grpc">Null when the node has not said.</param>
+/// <summary>A partition's leader and its gRPC endpoint.</summary>
+/// <param name="Grpc">Null if the node advertises none.</param>
 public readonly record struct LeaderHint(NodeId Node, LeaderEpoch Epoch, Endpoint? Grpc);

@@ -5,18 +5,19 @@ using GoQueue.Core.Peers;
 
 namespace GoQueue.Broker.Forwarding;
 
-/// <summary>
-/// Asks another node for one operation on a partition that it should lead. One hop: the other node serves it or refuses it, and never passes it on.
-/// </summary>
+/// <summary>Sends requests to a remote partition leader. The receiver serves or rejects each request and never forwards it again.</summary>
 internal sealed class LeaderCalls(IPeerTransport peers, ForwardingOptions options, TimeProvider time, ForwardingMetrics metrics)
 {
-    /// <summary>Batches above this travel beside the replicated data, so that proposals and look-ups do not wait behind them.</summary>
+    /// <summary>Larger batches use the bulk channel, so that they do not delay proposals and lookups.</summary>
     private const int LargeBatch = 256 << 10;
 
-    /// <summary>Bound on one forwarded read; the caller reads on.</summary>
+    /// <summary>Size limit of one forwarded fetch. The caller fetches again for more.</summary>
     private const int MaxFetchBytes = 16 << 20;
 
-    /// <summary>Does not take over the batch. Unreachable, NotLeader, ShuttingDown and Overloaded: certainly not stored.</summary>
+    /// <summary>
+    /// Forwards a publish without taking ownership of the batch. Unreachable, NotLeader, ShuttingDown and Overloaded mean that it was not
+    /// stored.
+    /// </summary>
     public async ValueTask<PublishReceipt> PublishAsync(NodeId leader, PublishRequest request, long metadataVersion)
     {
         ForwardedMessage message = new(ForwardedCall.Publish, request.Partition, metadataVersion, TraceParent(), request.Acks, MaxBytes: request.KnownPartitions);
@@ -27,7 +28,7 @@ internal sealed class LeaderCalls(IPeerTransport peers, ForwardingOptions option
         Result<SharedBuffer> answer = await CallAsync(leader, message, PeerMessageKind.ForwardedPublish, channel, payload, options.Timeout, CancellationToken.None);
         if (!answer.TryGet(out SharedBuffer? reply, out Error error))
         {
-            // No answer in time says nothing about what became of the batch.
+            // After a timeout, the outcome is unknown.
             return error.Code == ErrorCode.Timeout
                 ? PublishReceipt.Refused(ErrorCode.OutcomeUnknown,
                     $"node {leader} did not respond within {options.Timeout.TotalSeconds} s: the batch may or may not be stored")
@@ -42,7 +43,7 @@ internal sealed class LeaderCalls(IPeerTransport peers, ForwardingOptions option
         }
     }
 
-    /// <summary>The result holds the bytes that came, without a copy.</summary>
+    /// <summary>Forwards a fetch. The result references the received buffer without copying it.</summary>
     public async ValueTask<FetchResult> FetchAsync(NodeId leader, FetchRequest request, long metadataVersion, CancellationToken cancellationToken)
     {
         TimeSpan wait = request.MaxWait < ForwardingOptions.MaxPoll ? request.MaxWait : ForwardingOptions.MaxPoll;
@@ -104,7 +105,7 @@ internal sealed class LeaderCalls(IPeerTransport peers, ForwardingOptions option
         return answer.TryGet(out ForwardedReply reply, out Error error) ? new Offset(reply.First) : error;
     }
 
-    /// <summary>The answer holds the bytes that came, without a copy.</summary>
+    /// <summary>Forwards an operation. The response references the received buffer without copying it.</summary>
     public async ValueTask<OperationReply> OperateAsync(NodeId leader, TopicPartition partition, PartitionOperation operation, long metadataVersion, CancellationToken cancellationToken)
     {
         ForwardedMessage message = new(

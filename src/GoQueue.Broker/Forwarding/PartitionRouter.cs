@@ -7,11 +7,11 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Broker.Forwarding;
 
 /// <summary>
-/// Serves a request here when this node leads the partition, else asks the leader. What certainly was not handled (nobody leads, the leader is gone, or
-/// it does not lead any more) waits for the metadata to name another leader and is tried again, for <see cref="ForwardingOptions.LeaderWait"/>; everything
-/// else is answered as it came. A publish whose fate is unknown is never sent twice.
+/// Serves a request locally if this node is the leader, and forwards it otherwise. A request that was definitely not handled (no leader, or
+/// an unreachable or stale one) is retried for up to <see cref="ForwardingOptions.LeaderWait"/>. Other results are returned unchanged. A
+/// publish with an unknown outcome is never resent.
 /// </summary>
-/// <remarks>Publishes of one partition that are under way together may change their order when they are tried again: <see cref="PublishRuns"/> are for those that must not.</remarks>
+/// <remarks>Retries can reorder concurrent publishes to a partition. Use <see cref="PublishRuns"/> to keep their order.</remarks>
 internal sealed class PartitionRouter(
     NodeId self,
     IPartitionRequests here,
@@ -26,7 +26,7 @@ internal sealed class PartitionRouter(
 
     private readonly Allowance underWay = new(options.MaxRequests, options.MaxBytes);
 
-    /// <summary>The routes of a node, which answers others from now on; without peers everything is here.</summary>
+    /// <summary>Creates the router and starts serving forwarded requests. Without peers, returns local-only routes.</summary>
     public static IPartitionRoutes Start(BrokerOptions options, BrokerEnvironment environment, IPartitionRequests here, IMetadataLog metadata)
     {
         if (environment.Peers is not { } peers)
@@ -41,7 +41,7 @@ internal sealed class PartitionRouter(
 
     public IPartitionRequests Here => here;
 
-    /// <summary>One node needs no routes.</summary>
+    /// <summary>Whether the cluster has a single node, which needs no routing.</summary>
     private bool IsAlone => metadata.Image.Brokers.Count <= 1;
 
     public bool LeadsHere(TopicPartition partition) => IsAlone || (metadata.Image.TryGetPartition(partition, out PartitionImage? image) && image.Leader == self);
@@ -117,7 +117,7 @@ internal sealed class PartitionRouter(
             cancellationToken,
             operation.Timeout is null ? null : TimeSpan.Zero);
 
-    /// <summary>Nobody else can take it: only a partition that is still being opened is waited for.</summary>
+    /// <summary>Publishes on a single-node cluster. Retries only if the partition is still opening.</summary>
     private ValueTask<PublishReceipt> PublishHereAsync(in PublishRequest request)
     {
         SharedBuffer batch = request.Batch.Retain();
@@ -139,7 +139,7 @@ internal sealed class PartitionRouter(
 
     private async ValueTask<PublishReceipt> RouteAsync(PublishRequest request)
     {
-        using SharedBuffer batch = request.Batch; // ours until the last attempt
+        using SharedBuffer batch = request.Batch; // retained until the last attempt
         return await RouteAsync(
             request.Partition,
             batch.Length,
@@ -171,7 +171,7 @@ internal sealed class PartitionRouter(
             {
                 MetadataImage image = metadata.Image;
                 bool isKnown = image.TryGetPartition(id, out PartitionImage? partition);
-                bool isHere = !isKnown || partition!.Leader == self; // what nobody knows is refused here, in the broker's words
+                bool isHere = !isKnown || partition!.Leader == self; // the local broker produces the error for an unknown partition
                 if (!isHere && !isCounted && !(isCounted = underWay.TryEnter(size)))
                 {
                     return refuse(new Error(ErrorCode.Overloaded,
@@ -209,19 +209,19 @@ internal sealed class PartitionRouter(
         }
     }
 
-    /// <summary>Whether nothing was done and another node, or this one a moment later, may take it.</summary>
+    /// <summary>Returns whether the request is safe to retry and may succeed later or on another node.</summary>
     private static bool MayChange(ErrorCode code, bool isHere, bool mayRepeatUnknown) => code switch
     {
         ErrorCode.NotLeader or ErrorCode.Unreachable or ErrorCode.FencedLeaderEpoch or ErrorCode.UnknownLeaderEpoch => true,
-        ErrorCode.OffsetNotAvailable => true, // a new leader that has not heard of its followers yet
+        ErrorCode.OffsetNotAvailable => true, // a new leader whose followers have not fetched yet
 
-        // Another node that stops, or that has not heard of a new topic yet.
+        // The remote node is stopping, or does not know a new topic yet.
         ErrorCode.ShuttingDown or ErrorCode.UnknownTopic or ErrorCode.UnknownPartition => !isHere,
         ErrorCode.OutcomeUnknown => mayRepeatUnknown && !isHere,
         _ => false,
     };
 
-    /// <summary>Waits until the metadata says something else about the leader, or for the pause. False when this node is being closed.</summary>
+    /// <summary>Waits for a leader change or the end of the backoff. Returns false if this node is closing.</summary>
     private async ValueTask<bool> WaitForOtherLeaderAsync(TopicPartition id, MetadataImage seen, PartitionImage before, TimeSpan pause, CancellationToken cancellationToken)
     {
         using CancellationTokenSource patience = new(pause, time);
@@ -236,7 +236,7 @@ internal sealed class PartitionRouter(
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            // The pause is over: the leader may take it now.
+            // The backoff has elapsed; retry the same leader.
         }
         catch (ObjectDisposedException)
         {

@@ -23,7 +23,7 @@ public sealed class PublishRuns(IPartitionRoutes routes)
         {
             if (isLast)
             {
-                return await routes.PublishAsync(request); // the only one
+                return await routes.PublishAsync(request); // a single batch needs no ordering
             }
 
             runs.Add(request.Partition, run = new Run());

@@ -4,15 +4,16 @@ using GoQueue.Metadata.Groups;
 namespace GoQueue.Broker.Groups;
 
 /// <summary>
-/// How the members of one group agree on who does what (docs/adr/0055): all offer, the oldest assigns, each gets its share. Lost with the coordinator; the next one begins another round. Knows no
-/// clock; one caller at a time.
+/// The rebalance state machine of a group with client-side assignment (docs/adr/0055). All members send offers, the oldest member computes
+/// the assignment, and each member receives its part. The state is in memory, so a new coordinator starts a new round. Has no clock and is
+/// not thread-safe.
 /// </summary>
 /// <remarks>
 /// <code>
-/// phase       leaves by
-/// Gathering   all have offered, and the log has raised the epoch, which is the generation -> Assigning
-/// Assigning   the leader has assigned, and the log has the owners of the partitions -> Stable
-/// any         a member comes, goes or offers anew -> Gathering
+/// phase       transition
+/// Gathering   all members have offered, and a new epoch (the generation) is committed -> Assigning
+/// Assigning   the leader has assigned, and the partition owners are committed -> Stable
+/// any         a member joins, leaves or sends a new offer -> Gathering
 /// </code>
 /// </remarks>
 internal sealed class AssignmentRound(GroupId group)
@@ -20,15 +21,15 @@ internal sealed class AssignmentRound(GroupId group)
     private static readonly RoundNews Waiting = new(RoundOutcome.Waiting);
     private static readonly RoundNews Outdated = new(RoundOutcome.Outdated);
 
-    /// <summary>The last of each member, of this round or the ones before.</summary>
+    /// <summary>Each member's latest offer, from this round or an earlier one.</summary>
     private readonly SortedDictionary<int, RoundStep.Offer> offers = [];
 
-    /// <summary>Who has offered in this round.</summary>
+    /// <summary>The members that have sent an offer in this round.</summary>
     private readonly HashSet<int> gathered = [];
     private readonly List<TaskCompletionSource> listeners = [];
     private int[] members = [];
     private Phase phase;
-    private TimeSpan since; // the first offer of this round, then the begin of the leader's turn
+    private TimeSpan since; // time of the round's first offer, then of the start of Assigning
     private int generation;
     private string protocol = string.Empty;
     private Dictionary<int, RoundPart>? shares;
@@ -40,15 +41,15 @@ internal sealed class AssignmentRound(GroupId group)
         Stable,
     }
 
-    /// <summary>Rises whenever what was proposed before does not count any more.</summary>
+    /// <summary>A counter that is incremented to invalidate earlier proposals.</summary>
     public int Number { get; private set; }
 
-    /// <summary>The log has to decide something before it goes on.</summary>
+    /// <summary>Whether the round needs a metadata commit to proceed.</summary>
     public bool IsDue => phase == Phase.Gathering ? gathered.Count == members.Length : phase == Phase.Assigning && shares is not null;
 
     private int Leader => members[0];
 
-    /// <param name="now">At least one, the oldest first.</param>
+    /// <param name="now">The current members, oldest first. Must not be empty.</param>
     public void Follow(IReadOnlyList<MemberImage> now)
     {
         int[] numbers = [.. now.Select(static member => member.Id.Number)];
@@ -65,7 +66,7 @@ internal sealed class AssignmentRound(GroupId group)
         }
     }
 
-    /// <summary>Codes: GroupTypeMismatch, MessageTooLarge; such a member has to leave.</summary>
+    /// <summary>Handles a member's rebalance step. Errors: GroupTypeMismatch, MessageTooLarge; the member must then leave.</summary>
     public Result<RoundNews> Take(int member, RoundStep step, TimeSpan time) => step switch
     {
         RoundStep.Offer offer => Take(member, offer, time),
@@ -81,7 +82,7 @@ internal sealed class AssignmentRound(GroupId group)
         listeners.Add(changed);
     }
 
-    /// <summary>Who gets which partition; none before the leader has assigned.</summary>
+    /// <summary>Returns the owner of each partition; empty until the leader has assigned.</summary>
     public Dictionary<TopicPartition, int> Owners()
     {
         Dictionary<TopicPartition, int> owners = [];
@@ -96,7 +97,7 @@ internal sealed class AssignmentRound(GroupId group)
         return owners;
     }
 
-    /// <summary>The log has taken what was due under that number.</summary>
+    /// <summary>Advances the phase after the proposal for the given round number is committed.</summary>
     public void Decided(int number, int epoch, TimeSpan time)
     {
         if (number != Number)
@@ -112,13 +113,13 @@ internal sealed class AssignmentRound(GroupId group)
         Enter(phase + 1);
     }
 
-    /// <summary>Members for which the others have waited long enough.</summary>
+    /// <summary>Returns the members that have exceeded the rebalance timeout.</summary>
     public IEnumerable<int> Late(TimeSpan time) =>
         IsDue || gathered.Count == 0 || phase == Phase.Stable || time - since < offers.Values.Max(static offer => offer.Patience) ? []
         : phase == Phase.Gathering ? members.Except(gathered)
         : [Leader];
 
-    /// <summary>After a pause of this process: nobody could be heard.</summary>
+    /// <summary>Restarts the timeout after a process stall, during which no requests could be received.</summary>
     public void Renew(TimeSpan time) => since = time;
 
     private Result<RoundNews> Take(int member, RoundStep.Offer offer, TimeSpan time)
@@ -175,7 +176,7 @@ internal sealed class AssignmentRound(GroupId group)
 
     private bool IsCurrent(int named) => phase != Phase.Gathering && named == generation;
 
-    /// <summary>Who has offered for a round that has not begun need not do so again.</summary>
+    /// <summary>Restarts the round. Offers are kept if the round is still gathering.</summary>
     private void Restart()
     {
         Number++;
@@ -194,7 +195,9 @@ internal sealed class AssignmentRound(GroupId group)
         listeners.Clear();
     }
 
-    /// <summary>Each member votes for the first of its protocols that all have; of equals, the older member's wins.</summary>
+    /// <summary>
+    /// Selects the protocol. Each member votes for its first protocol that all members support; the older member wins a tie.
+    /// </summary>
     private string Vote()
     {
         HashSet<string> common = Common([.. offers.Values]);

@@ -6,39 +6,41 @@ using GoQueue.Metadata.Groups.Assigning;
 namespace GoQueue.Broker.Groups;
 
 /// <summary>
-/// One group at its coordinator: who was heard of when, who waits to join, what was given back. Collects while a proposal is under way; the next one carries it all.
-/// Knows no clock and no tasks; one caller at a time.
+/// A group's state on its coordinator: heartbeat times, pending joins and released partitions. Changes that arrive while a proposal is in
+/// flight are batched into the next one. Has no clock or tasks and is not thread-safe.
 /// </summary>
 /// <remarks>
 /// <code>
-/// a member's session   leaves by
-/// Alive                a time-out, or no answer to a revocation -> out with the next proposal; Leave of a static member -> Away
-/// Away                 a join with its instance id -> its successor has its partitions; the time-out -> out
+/// session   transition
+/// Alive     session or revocation timeout -> removed by the next proposal; Leave by a static member -> Away
+/// Away      a join with its instance id -> the successor inherits its partitions; session timeout -> removed
 /// </code>
 /// </remarks>
 internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, BrokerMetrics metrics)
 {
-    /// <summary>Of a proposal: with the longest names it stays below the bound of the metadata log.</summary>
+    /// <summary>
+    /// Maximum bytes of joins per proposal. Keeps the command within the metadata log's limit even with the longest names.
+    /// </summary>
     private const int MaxJoinBytes = 1 << 20;
 
-    /// <summary>A static member that was silent for so many heartbeats has made room for its successor.</summary>
+    /// <summary>A static member can be replaced after this many heartbeat intervals without a heartbeat.</summary>
     private const double SilentBeats = 1.5;
 
-    /// <summary>Times <see cref="GroupOptions.QuietBeforeJoin"/> that a join waits at most, however many others come.</summary>
+    /// <summary>The maximum delay of a join, as a multiple of <see cref="GroupOptions.QuietBeforeJoin"/>.</summary>
     private const int LongestGathering = 5;
 
     private readonly Dictionary<int, Session> sessions = [];
     private readonly SortedDictionary<int, string> leaving = [];
     private readonly HashSet<TopicPartition> released = [];
 
-    /// <summary>Everybody who is not answered yet, also those whom a proposal is about.</summary>
+    /// <summary>All joins without a response yet, including those in an in-flight proposal.</summary>
     private readonly Dictionary<JoinId, WaitingJoin> unanswered = [];
 
-    /// <summary>Those who wait for the next proposal.</summary>
+    /// <summary>The joins queued for the next proposal.</summary>
     private List<WaitingJoin> joins = [];
     private TimeSpan? rebalancingSince;
 
-    /// <summary>While its members assign.</summary>
+    /// <summary>Set while the group uses client-side assignment.</summary>
     private AssignmentRound? round;
 
     /// <summary>The newest state seen.</summary>
@@ -51,7 +53,7 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
     public TimeSpan GathersUntil => joins.Count == 0 ? TimeSpan.Zero
         : TimeSpan.FromTicks(Math.Min((joins[^1].Arrived + options.QuietBeforeJoin).Ticks, (joins[0].Arrived + (LongestGathering * options.QuietBeforeJoin)).Ticks));
 
-    /// <summary>Nobody is in it or wants to be.</summary>
+    /// <summary>Whether the group has no members and no pending joins.</summary>
     public bool IsIdle => Image.Members.Count == 0 && joins.Count == 0;
 
     public void Follow(GroupImage now, TimeSpan time)
@@ -96,7 +98,7 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
         rebalancingSince = now.IsRebalancing ? rebalancingSince ?? time : null;
     }
 
-    /// <summary>The answer to a join, which may be a repeat because the first answer was lost: then it is that one.</summary>
+    /// <summary>Queues a join and returns its response. A retry of a pending join shares the original's response.</summary>
     public Task<Result<GroupAnswer>> Join(WaitingJoin join)
     {
         if (unanswered.TryGetValue(join.Member.JoinId, out WaitingJoin? first))
@@ -111,7 +113,7 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
         return join.Answer;
     }
 
-    /// <summary>A heartbeat. Codes: UnknownMember, FencedMember.</summary>
+    /// <summary>Handles a heartbeat. Errors: UnknownMember, FencedMember.</summary>
     public Error Hear(GroupCall.Heartbeat beat, TimeSpan time)
     {
         if (!Image.FindMember(new MemberId(Image.Id, beat.Member).ToString()).TryGet(out _, out Error gone))
@@ -121,7 +123,8 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
 
         if (leaving.TryGetValue(beat.Member, out string? reason))
         {
-            return new Error(ErrorCode.FencedMember, $"member {new MemberId(Image.Id, beat.Member)} {reason}; join again"); // its partitions may be another's at any moment
+            // its partitions may be reassigned at any moment
+            return new Error(ErrorCode.FencedMember, $"member {new MemberId(Image.Id, beat.Member)} {reason}; join again");
         }
 
         if (beat.Epoch > Image.Epoch)
@@ -136,7 +139,7 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
         session.HasLeft = false;
         foreach (TopicPartition partition in beat.Released)
         {
-            // Only who was told to give it back can have done so: an older heartbeat that arrives late did not name it either.
+            // Accept a release only if the member has seen the revocation. A delayed older heartbeat may also have omitted the partition.
             PartitionOwner owner = Image.OwnerOf(partition);
             IsDue |= owner.Member == beat.Member && owner.IsRevoked && owner.RevokedAt <= beat.Epoch && released.Add(partition);
         }
@@ -144,8 +147,10 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
         return default;
     }
 
-    /// <summary>A step of a round, which is a heartbeat too. Codes: UnknownMember, FencedMember, GroupTypeMismatch, MessageTooLarge.</summary>
-    /// <param name="changed">Completed when the member need not wait any more; null when it does not.</param>
+    /// <summary>
+    /// Handles a rebalance step, which also counts as a heartbeat. Errors: UnknownMember, FencedMember, GroupTypeMismatch, MessageTooLarge.
+    /// </summary>
+    /// <param name="changed">Completed when the member can proceed; null if the caller does not wait.</param>
     public Result<GroupAnswer> Step(GroupCall.Round call, TimeSpan time, TaskCompletionSource? changed)
     {
         if (Hear(new GroupCall.Heartbeat(call.Group, call.MetadataVersion, call.Member, 0, []), time) is { Code: not ErrorCode.None } gone)
@@ -173,7 +178,7 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
         return new GroupAnswer(call.Member, Image.Version) { News = news };
     }
 
-    /// <summary>Codes: UnknownMember, FencedMember (it is out already).</summary>
+    /// <summary>Handles a leave request. Errors: UnknownMember, FencedMember (already removed).</summary>
     public Error Leave(int number)
     {
         if (!Image.FindMember(new MemberId(Image.Id, number).ToString()).TryGet(out MemberImage? member, out Error gone))
@@ -194,7 +199,7 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
         return default;
     }
 
-    /// <summary>After a pause of this process: nobody could be heard.</summary>
+    /// <summary>Restarts all timeouts after a process stall, during which no heartbeats could be received.</summary>
     public void RenewSessions(TimeSpan time)
     {
         foreach (Session session in sessions.Values)
@@ -206,7 +211,7 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
         round?.Renew(time);
     }
 
-    /// <summary>Notes whose time is over, and answers who waited to join for too long.</summary>
+    /// <summary>Marks timed-out members for removal and fails timed-out joins.</summary>
     public void Expire(TimeSpan time)
     {
         foreach (MemberImage member in Image.Members)
@@ -239,7 +244,7 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
         IsDue |= joins.Count > 0;
     }
 
-    /// <summary>Takes what is to be decided next. Who wants to join belongs to the proposal until <see cref="Decided"/> or <see cref="Failed"/>.</summary>
+    /// <summary>Builds the next proposal. It owns its joins until <see cref="Decided"/> or <see cref="Failed"/> is called.</summary>
     public GroupProposal Take(TimeSpan time)
     {
         IsDue = false;
@@ -273,14 +278,14 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
             bool isTaken = before is not null && before != same && !left.ContainsKey(before.Id.Number) && !IsGone(before, time);
             if (isFull || isTaken || (join.Member.InstanceId is { } own && !instances.Add(own)))
             {
-                IsDue |= isFull; // the rest goes with the next
+                IsDue |= isFull; // the remaining joins go in the next proposal
                 staying.Add(join);
                 continue;
             }
 
             if (isSame)
             {
-                left.TryAdd(same!.Id.Number, "rejoined with different topics"); // a member reads the same all its life
+                left.TryAdd(same!.Id.Number, "rejoined with different topics"); // a member's subscription is immutable
             }
 
             MemberImage member = join.Member with { Id = new MemberId(Image.Id, Image.NextMember + joined.Count) };
@@ -296,7 +301,7 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
 
         joins = staying;
         MembershipChange change = new() { Left = left, Joined = joined, Successors = successors, Released = new HashSet<TopicPartition>(released) };
-        return round is { IsDue: true } && left.Count + joined.Count == 0 && !Image.IsPaused // its positions may be moving
+        return round is { IsDue: true } && left.Count + joined.Count == 0 && !Image.IsPaused // a paused group's offsets may be being reset
             ? new GroupProposal(Image, change with { Owners = round.Owners() }, taken) { Round = (round, round.Number) }
             : new GroupProposal(Image, change, taken);
     }
@@ -326,7 +331,8 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
     }
 
     /// <summary>
-    /// Nothing was decided, or nobody knows. The next proposal names the same version, so one of both holds at most; if it is this one, who joined is found by the id.
+    /// Requeues the joins of a proposal that failed or has an unknown outcome. The next proposal has the same base version, so at most one
+    /// commits. If this one does, its members are found by join id.
     /// </summary>
     public void Failed(GroupProposal proposal)
     {
@@ -334,7 +340,7 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
         IsDue = true;
     }
 
-    /// <summary>This node does not coordinate the group any more.</summary>
+    /// <summary>Fails the pending joins when this node stops coordinating the group.</summary>
     public void Close(Error reason)
     {
         joins.ForEach(join => Answer(join, reason));
@@ -351,12 +357,12 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
         $"in group {Image.Name} {(Image.IsAssignedByMembers ? "the members assign partitions" : "the broker assigns partitions")}; "
         + "stop its members first, or use another group name");
 
-    /// <summary>Whether a member with an instance id has made room for its successor.</summary>
+    /// <summary>Returns whether a static member may be replaced by a new member with the same instance id.</summary>
     private bool IsGone(MemberImage member, TimeSpan time) =>
         sessions.TryGetValue(member.Id.Number, out Session? session)
         && (session.HasLeft || leaving.ContainsKey(member.Id.Number) || time - session.Heard >= options.HeartbeatInterval * SilentBeats);
 
-    /// <summary>Why a join has to give up now; none while it may go on.</summary>
+    /// <summary>Returns the error with which a pending join must fail, or None.</summary>
     private Error RefusalOf(WaitingJoin join, TimeSpan time)
     {
         MemberImage? rival = join.Member.InstanceId is { } instance && Image.TryGetInstance(instance, out MemberImage? other) && other.JoinId != join.Member.JoinId ? other : null;

@@ -6,14 +6,16 @@ using GoQueue.Metadata.Brokers;
 namespace GoQueue.Broker.Groups;
 
 /// <summary>
-/// Which node coordinates a group: the live broker with the highest hash of its name and the group's. When a broker goes, only its groups move; nobody has to
-/// decide it.
+/// Selects a group's coordinator by rendezvous hashing over the live brokers. When a broker leaves, only its groups move, and no election
+/// is needed.
 /// </summary>
 internal sealed class Coordinators(NodeId self)
 {
     private Live live = new([], []);
 
-    /// <summary>This node while no broker may lead: a node on its own, or one that is the last to stop.</summary>
+    /// <summary>
+    /// Returns the group's coordinator. Falls back to this node if no broker may lead, as on a standalone node or the last one to stop.
+    /// </summary>
     public NodeId Of(MetadataImage image, string group)
     {
         Live known = live;

@@ -6,8 +6,8 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Groups;
 
-/// <summary>What a node asks a group's coordinator, which may be itself (docs/internals/group-calls.md).</summary>
-/// <param name="MetadataVersion">Of the sender: the coordinator knows at least as much before it refuses.</param>
+/// <summary>A request to a group's coordinator, local or remote (docs/internals/group-calls.md).</summary>
+/// <param name="MetadataVersion">The sender's metadata version. The coordinator catches up to it before rejecting the request.</param>
 internal abstract record GroupCall(GroupId Group, long MetadataVersion)
 {
     public const int MaxReleased = 100_000;
@@ -21,11 +21,11 @@ internal abstract record GroupCall(GroupId Group, long MetadataVersion)
         Round = 4,
     }
 
-    /// <param name="Member">Its number is not given yet.</param>
+    /// <param name="Member">The joining member, which has no number yet.</param>
     public sealed record Join(GroupId Group, long MetadataVersion, MemberImage Member) : GroupCall(Group, MetadataVersion);
 
-    /// <param name="Epoch">The newest that the member was told.</param>
-    /// <param name="Released">What it gives back, in order.</param>
+    /// <param name="Epoch">The latest group epoch that the member has received.</param>
+    /// <param name="Released">The partitions that the member releases, sorted.</param>
     public sealed record Heartbeat(GroupId Group, long MetadataVersion, int Member, int Epoch, IReadOnlyList<TopicPartition> Released) : GroupCall(Group, MetadataVersion);
 
     public sealed record Leave(GroupId Group, long MetadataVersion, int Member) : GroupCall(Group, MetadataVersion);
@@ -70,7 +70,7 @@ internal abstract record GroupCall(GroupId Group, long MetadataVersion)
         return SharedBuffer.CopyOf(to.WrittenSpan);
     }
 
-    /// <summary>Codes: MalformedRequest, UnsupportedBatchVersion (a node of another version sent it).</summary>
+    /// <summary>Errors: MalformedRequest, UnsupportedBatchVersion (a node of another version sent it).</summary>
     public static Result<GroupCall> Decode(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length > 0 && bytes[0] != Version)
@@ -116,14 +116,14 @@ internal abstract record GroupCall(GroupId Group, long MetadataVersion)
     }
 }
 
-/// <summary>The coordinator's answer when it did what was asked.</summary>
+/// <summary>A successful response from the coordinator.</summary>
 /// <param name="Member">Number of the member.</param>
-/// <param name="MetadataVersion">With this image, or a later one, the asking node sees what came of it.</param>
+/// <param name="MetadataVersion">The metadata version from which the result is visible.</param>
 internal readonly record struct GroupAnswer(int Member, long MetadataVersion)
 {
     private const int Size = 12;
 
-    /// <summary>Of a step of a round; else null.</summary>
+    /// <summary>The result of a rebalance step; null for other requests.</summary>
     public RoundNews? News { get; init; }
 
     public SharedBuffer Encode()
@@ -139,7 +139,7 @@ internal readonly record struct GroupAnswer(int Member, long MetadataVersion)
         return SharedBuffer.CopyOf(to.WrittenSpan);
     }
 
-    /// <summary>What a node of another version or a damaged one says is not guessed at: the code is Internal.</summary>
+    /// <summary>Parses the response. Returns Internal for an unknown version or corrupt data.</summary>
     public static Result<GroupAnswer> Decode(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);

@@ -6,8 +6,8 @@ using GoQueue.Metadata;
 namespace GoQueue.Broker.Groups;
 
 /// <summary>
-/// Brings a call to the coordinator of its group: here, or one hop away. What was not handled, or is safe to repeat, is tried again until a coordinator takes it or
-/// the time is over. What is under way is bounded, and so is what waits for its turn.
+/// Sends requests to a group's coordinator, locally or over one hop. Retries unhandled and idempotent requests until the timeout. Both
+/// in-flight and queued requests are bounded.
 /// </summary>
 internal sealed class GroupCalls
 {
@@ -32,7 +32,10 @@ internal sealed class GroupCalls
         environment.Peers?.OnCall(PeerMessageKind.GroupCall, AnswerAsync);
     }
 
-    /// <summary>Codes: those of <see cref="GroupCoordinator.HandleAsync"/>; NotLeader and Unreachable when nobody took it in time.</summary>
+    /// <summary>
+    /// Sends a request. Errors: those of <see cref="GroupCoordinator.HandleAsync"/>; NotLeader or Unreachable if no coordinator accepted it
+    /// in time.
+    /// </summary>
     public async ValueTask<Result<GroupAnswer>> AskAsync(string group, GroupCall call, CancellationToken cancellationToken)
     {
         long started = environment.Time.GetTimestamp();
@@ -51,7 +54,7 @@ internal sealed class GroupCalls
         }
     }
 
-    /// <summary>A join has an id of its own and the others say what is, so that a repeat does no harm.</summary>
+    /// <summary>Returns whether to retry. All requests are idempotent: joins have an id, and the others report state.</summary>
     private static bool MayRepeat(ErrorCode code) =>
         code is ErrorCode.NotLeader or ErrorCode.Unreachable or ErrorCode.Overloaded or ErrorCode.OutcomeUnknown or ErrorCode.Timeout or ErrorCode.ShuttingDown;
 

@@ -13,12 +13,12 @@ using GoQueue.Threading;
 namespace GoQueue.Broker.Groups;
 
 /// <summary>
-/// The groups that this node coordinates. Heartbeats stay in memory; who comes and goes and what moves is proposed to the metadata log, everything that came up
-/// since the last proposal in one command for each group.
+/// Coordinates the groups assigned to this node. Heartbeats stay in memory. Membership and assignment changes are proposed to the metadata
+/// log, batched into one command per group.
 /// </summary>
 /// <remarks>
-/// Calls come from any thread and only note something, under one gate. One loop looks at the metadata and the clock, plans and proposes. Two nodes that both believe to
-/// coordinate a group cannot both change it: each command names the version it was based on.
+/// Requests arrive on any thread and only record state under one lock. A single loop watches metadata and timeouts, plans and proposes.
+/// Each command carries its base version, so two competing coordinators cannot both change a group.
 /// </remarks>
 internal sealed class GroupCoordinator(NodeId self, GroupOptions options, BrokerEnvironment environment, IMetadataLog metadata, Coordinators coordinators, GroupWatches watches, ReplicaOptions replica)
 {
@@ -29,7 +29,7 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
     private readonly AsyncSignal woken = new();
     private readonly SortedDictionary<GroupId, CoordinatedGroup> groups = [];
 
-    // The loop's own.
+    // Accessed only by the loop.
     private MetadataImage seen = MetadataImage.Empty;
     private Task proposing = Task.CompletedTask;
     private TimeSpan ticked;
@@ -37,7 +37,10 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
 
     private TimeSpan Now => environment.Time.GetElapsedTime(0);
 
-    /// <summary>Codes: NotLeader (another node coordinates the group), UnknownGroup, UnknownMember, FencedMember, DuplicateInstance, Overloaded, MetadataUnavailable.</summary>
+    /// <summary>
+    /// Errors: NotLeader (another node coordinates the group), UnknownGroup, UnknownMember, FencedMember, DuplicateInstance, Overloaded,
+    /// MetadataUnavailable.
+    /// </summary>
     public async ValueTask<Result<GroupAnswer>> HandleAsync(GroupCall call, CancellationToken cancellationToken)
     {
         await metadata.ReachAsync(call.MetadataVersion, options.CoordinatorWait, environment.Time, cancellationToken);
@@ -66,7 +69,7 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
         return await joining;
     }
 
-    /// <summary>Runs until cancelled. May be run again after a failure: sessions begin anew then.</summary>
+    /// <summary>Runs until cancelled. Can be restarted after a failure, which resets the sessions.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         using CancellationTokenSource watching = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -79,7 +82,7 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
                 woken.Reset();
                 if (proposing.IsCompleted)
                 {
-                    await proposing; // a failure of ours ends the loop
+                    await proposing; // rethrows an unexpected exception, which ends the loop
                 }
 
                 TimeSpan pause = Round(cancellationToken);
@@ -132,7 +135,7 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
         }
     }
 
-    /// <summary>Answers when the next one is due, unless something happens before.</summary>
+    /// <summary>Runs one iteration and returns the maximum delay before the next.</summary>
     private TimeSpan Round(CancellationToken cancellationToken)
     {
         MetadataImage image = metadata.Image;
@@ -167,7 +170,7 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
 
     private void Tick(MetadataImage image)
     {
-        if (Now - ticked < options.TickInterval / 2) // a pause may end early
+        if (Now - ticked < options.TickInterval / 2) // timers may fire early
         {
             return;
         }
@@ -183,7 +186,7 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
         }
     }
 
-    /// <summary>Takes up the groups that are this node's and have members, and lets go of the others.</summary>
+    /// <summary>Starts coordinating the non-empty groups that map to this node, and drops the others.</summary>
     private void Follow(MetadataImage image)
     {
         if (ReferenceEquals(image, seen))
@@ -232,7 +235,7 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
         {
             if (RebalancePlan.Next(image, proposal.Group, ChangeOf(proposal), at) is { } command)
             {
-                // All at once: they go into one group of the log and do not need each other.
+                // Propose concurrently: the commands are independent and share one group commit.
                 proposals.Add((group, proposal, metadata.ProposeAsync(command, cancellationToken).AsTask()));
             }
         }
@@ -251,7 +254,7 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
             }
             catch (OperationCanceledException)
             {
-                // this node stops
+                // Shutting down.
             }
         }
 
@@ -394,7 +397,7 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
         }
         catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)
         {
-            // nothing more changes, or nobody cares any more
+            // The metadata log is closed or the coordinator is stopping.
         }
     }
 }

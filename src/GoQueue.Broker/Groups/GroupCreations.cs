@@ -6,10 +6,12 @@ using GoQueue.Metadata.Commands;
 
 namespace GoQueue.Broker.Groups;
 
-/// <summary>Groups that this node is making. All who ask for the same one meanwhile wait for one command: thousands may join a new group at the same moment.</summary>
+/// <summary>
+/// Merges concurrent creations of a group into one command, because thousands of members may join a new group simultaneously.
+/// </summary>
 internal sealed class GroupCreations(IMetadataLog metadata, CancellationToken stopping)
 {
-    private readonly Dictionary<string, Task<Result<MetadataOutcome>>> underWay = []; // under itself
+    private readonly Dictionary<string, Task<Result<MetadataOutcome>>> underWay = []; // also its own lock
 
     public async ValueTask<Result<MetadataOutcome>> CreateAsync(CreateGroupCommand command, CancellationToken cancellationToken)
     {
@@ -25,10 +27,10 @@ internal sealed class GroupCreations(IMetadataLog metadata, CancellationToken st
         return await creation.UnlessCancelledAsync(cancellationToken);
     }
 
-    /// <summary>Goes on whoever gives up.</summary>
+    /// <summary>Proposes the command. Continues even if callers cancel.</summary>
     private async Task<Result<MetadataOutcome>> DecideAsync(CreateGroupCommand command)
     {
-        await Task.Yield(); // so that it is noted before it is over
+        await Task.Yield(); // so that the task is registered before it completes
         try
         {
             return await metadata.DecideAsync(command, stopping);

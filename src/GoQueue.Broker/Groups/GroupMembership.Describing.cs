@@ -2,13 +2,13 @@ using GoQueue.Metadata.Groups;
 
 namespace GoQueue.Broker.Groups;
 
-/// <content>What groups look like from outside.</content>
+/// <content>Listing and describing groups.</content>
 public sealed partial class GroupMembership
 {
-    /// <summary>In ordinal order of their names, as this node knows them.</summary>
+    /// <summary>Lists the groups in the local metadata, in ordinal name order.</summary>
     public IReadOnlyList<GroupSummary> List() => [.. metadata.Image.Groups.Select(group => new GroupSummary(group.Name, group.Type, StateOf(group), group.Members.Count))];
 
-    /// <summary>Everything but the positions, which the leaders of the partitions know.</summary>
+    /// <summary>Describes a group without its offsets, which the partition leaders hold.</summary>
     public GroupDescription Describe(GroupImage group) => new(
         group.Name,
         group.Type,

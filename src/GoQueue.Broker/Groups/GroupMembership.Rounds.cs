@@ -4,7 +4,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Groups;
 
-/// <content>Groups whose members assign.</content>
+/// <content>Groups with client-side assignment.</content>
 public sealed partial class GroupMembership
 {
     /// <summary>As <see cref="IGroupRequests.StepAsync"/>.</summary>
@@ -21,7 +21,8 @@ public sealed partial class GroupMembership
             return error;
         }
 
-        await metadata.ReachAsync(answer.MetadataVersion, options.CoordinatorWait, environment.Time, cancellationToken); // so that its commits here find it the owner
+        // so that the member's commits on this node see its assignment
+        await metadata.ReachAsync(answer.MetadataVersion, options.CoordinatorWait, environment.Time, cancellationToken);
         return answer.News is { } news ? news : new Error(ErrorCode.Internal,
             $"the coordinator of group {group} returned an unexpected response to a rebalance request");
     }

@@ -11,17 +11,18 @@ using GoQueue.Replication;
 namespace GoQueue.Broker.Groups;
 
 /// <summary>
-/// Who is in a group and who reads which partition, on any node. Answers come from the metadata here, once it shows what the group's coordinator did.
+/// Serves group membership and assignment requests on any node. Responses are built from local metadata once it reflects the coordinator's
+/// change.
 /// </summary>
 public sealed partial class GroupMembership
 {
-    /// <summary>A group that is used without members says so this often in the time it would be kept.</summary>
+    /// <summary>How many times per retention period the use of a group without members is recorded.</summary>
     private const int UsesNotedPerRetention = 7;
 
-    /// <summary>At the least, however short the session.</summary>
+    /// <summary>The minimum number of heartbeats per session timeout.</summary>
     private const int BeatsPerSession = 3;
 
-    /// <summary>Times that somebody else may change a group just before this node does.</summary>
+    /// <summary>Maximum retries after conflicting changes to a group.</summary>
     private const int MostRefusals = 10;
 
     private static readonly TimeSpan RestartPause = TimeSpan.FromSeconds(1);
@@ -53,19 +54,22 @@ public sealed partial class GroupMembership
         cleaning = KeepRunningAsync(idle.RunAsync);
     }
 
-    /// <summary>From now on this node coordinates the groups that are its own, and answers other nodes.</summary>
+    /// <summary>Starts coordinating this node's groups and serving requests from other nodes.</summary>
     /// <param name="replica">For the bugs that tests plant.</param>
     public static GroupMembership Start(NodeId self, GroupOptions options, BrokerEnvironment environment, IMetadataLog metadata, ReplicaOptions replica) =>
         new(self, options, environment, metadata, replica);
 
     internal int MaxInFlight => options.MaxInFlight;
 
-    /// <summary>Names who knows the positions of a group that nobody uses.</summary>
+    /// <summary>Sets the callbacks that inspect and delete an idle group's offsets.</summary>
     /// <param name="wouldRepeat">Whether a consumer that comes back would get messages again if the group were deleted.</param>
-    /// <param name="deleted">Makes the partitions forget them.</param>
+    /// <param name="deleted">Removes a deleted group's offsets from the partitions.</param>
     public void OnIdleGroup(Func<GroupImage, CancellationToken, Task<bool>> wouldRepeat, Func<GroupImage, CancellationToken, Task> deleted) => (idle.WouldRepeat, idle.Deleted) = (wouldRepeat, deleted);
 
-    /// <summary>Makes the group when there is none. Codes: InvalidGroupName, InvalidArgument, UnknownTopic, GroupTypeMismatch, DuplicateInstance, Overloaded, MetadataUnavailable.</summary>
+    /// <summary>
+    /// Joins a group, creating it if needed. Errors: InvalidGroupName, InvalidArgument, UnknownTopic, GroupTypeMismatch, DuplicateInstance,
+    /// Overloaded, MetadataUnavailable.
+    /// </summary>
     public async ValueTask<Result<Membership>> JoinAsync(JoinRequest request, CancellationToken cancellationToken)
     {
         if (metadata.Image.ValidateGroupName(request.Group) is { } wrongName)
@@ -114,7 +118,7 @@ public sealed partial class GroupMembership
             : new Error(ErrorCode.MetadataUnavailable, $"this node has not yet learned that the member joined group {group.Name}; join again");
     }
 
-    /// <summary>Codes: InvalidGroupName, UnknownGroup, UnknownMember, FencedMember, MetadataUnavailable.</summary>
+    /// <summary>Errors: InvalidGroupName, UnknownGroup, UnknownMember, FencedMember, MetadataUnavailable.</summary>
     public async ValueTask<Result<HeartbeatResult>> HeartbeatAsync(HeartbeatRequest request, CancellationToken cancellationToken)
     {
         Result<GroupMember> found = await FindMemberAsync(request.Group, new MemberIdentity(request.Member, request.Epoch), cancellationToken);
@@ -155,10 +159,13 @@ public sealed partial class GroupMembership
             : error;
     }
 
-    /// <summary>Completes the source when the group has news, or is gone. Dispose it to stop watching.</summary>
+    /// <summary>Completes the source when the group matches the predicate or is deleted. Dispose the result to stop watching.</summary>
     internal IDisposable Watch(GroupId group, Func<GroupImage, bool> hasNews, TaskCompletionSource woken) => watches.Begin(metadata, group, hasNews, woken);
 
-    /// <summary>None when done. A static member keeps its partitions until its session is over. Codes: InvalidGroupName, UnknownGroup, UnknownMember, FencedMember (it is out already).</summary>
+    /// <summary>
+    /// Leaves a group; returns None on success. A static member keeps its partitions until its session expires. Errors: InvalidGroupName,
+    /// UnknownGroup, UnknownMember, FencedMember (already removed).
+    /// </summary>
     public async ValueTask<Error> LeaveAsync(string group, string member, CancellationToken cancellationToken)
     {
         if (!(await FindMemberAsync(group, new MemberIdentity(member, 0), cancellationToken)).TryGet(out GroupMember known, out Error error))
@@ -176,8 +183,8 @@ public sealed partial class GroupMembership
     }
 
     /// <summary>
-    /// The group of this name, made when there is none. Whoever uses a group without being a member asks here each time, which keeps the group from being taken for
-    /// idle. Codes: InvalidGroupName, GroupTypeMismatch, MetadataUnavailable.
+    /// Gets or creates a group. Non-members call this on each use, which keeps the group from expiring as idle. Errors: InvalidGroupName,
+    /// GroupTypeMismatch, MetadataUnavailable.
     /// </summary>
     public async ValueTask<Result<GroupImage>> EnsureExistsAsync(string name, GroupType type, GroupStart start, Assignor assignor, GroupOrder? order, CancellationToken cancellationToken)
     {
@@ -195,7 +202,7 @@ public sealed partial class GroupMembership
                 return made.Error;
             }
 
-            if (!metadata.Image.FindGroup(name).TryGet(out group, out error)) // what this node made, or somebody else a moment before
+            if (!metadata.Image.FindGroup(name).TryGet(out group, out error)) // created by this request or a concurrent one
             {
                 return made.IsOk ? error : made.Error;
             }
@@ -210,18 +217,22 @@ public sealed partial class GroupMembership
         return group;
     }
 
-    /// <summary>Somebody who is no member uses the group: it is not idle. Costs something once in a while only. <see cref="EnsureExistsAsync"/> does it too.</summary>
+    /// <summary>
+    /// Records use by a non-member so that the group does not expire. Writes metadata only occasionally. <see cref="EnsureExistsAsync"/>
+    /// also calls this.
+    /// </summary>
     public async ValueTask NoteUseAsync(GroupImage group, CancellationToken cancellationToken)
     {
         UnixMillis now = UnixMillis.From(environment.Time);
         if (group.Members.Count == 0 && now.Value - group.LastUsed.Value > options.IdleRetention.TotalMilliseconds / UsesNotedPerRetention)
         {
-            await metadata.ProposeAsync(new AlterGroupCommand(group.Id, GroupChange.Use, now), cancellationToken); // best effort: the next use says it again
+            // best effort: the next use retries
+            await metadata.ProposeAsync(new AlterGroupCommand(group.Id, GroupChange.Use, now), cancellationToken);
         }
     }
 
     /// <summary>
-    /// The group, or a refusal that holds: what this node knows may be old, so "there is none" is said only after a read of the quorum. Codes: InvalidGroupName,
+    /// Finds a group. Local metadata may be stale, so UnknownGroup is returned only after a quorum read. Errors: InvalidGroupName,
     /// UnknownGroup, MetadataUnavailable.
     /// </summary>
     public async ValueTask<Result<GroupImage>> FindAsync(string name, CancellationToken cancellationToken)
@@ -233,7 +244,8 @@ public sealed partial class GroupMembership
     }
 
     /// <summary>
-    /// A member as new as the epoch that it was told, with what it may read now. Codes: InvalidGroupName, UnknownGroup, UnknownMember, FencedMember, MetadataUnavailable.
+    /// Finds a member and its assignment, in metadata at least as new as the member's epoch. Errors: InvalidGroupName, UnknownGroup,
+    /// UnknownMember, FencedMember, MetadataUnavailable.
     /// </summary>
     public async ValueTask<Result<GroupMember>> FindMemberAsync(string group, MemberIdentity identity, CancellationToken cancellationToken)
     {
@@ -243,13 +255,16 @@ public sealed partial class GroupMembership
             : Find(group, identity);
     }
 
-    /// <summary>None when the quorum says that the partitions have the same owners as in that image: whoever gets them later finds what was written before. Codes: FencedMember, MetadataUnavailable.</summary>
+    /// <summary>
+    /// Confirms by a quorum read that the partitions' owners are unchanged, so that any later owner sees earlier writes. Errors:
+    /// FencedMember, MetadataUnavailable.
+    /// </summary>
     public async ValueTask<Error> ConfirmOwnersAsync(GroupImage before, IEnumerable<TopicPartition> partitions, CancellationToken cancellationToken) =>
         await environment.CatchUpAsync(cancellationToken) is { } unsure ? unsure
         : metadata.Image.TryGetGroup(before.Id, out GroupImage? now) && partitions.All(partition => now.OwnerOf(partition).Member == before.OwnerOf(partition).Member) ? default
         : new Error(ErrorCode.FencedMember, $"a partition of group {before.Name} was concurrently reassigned to another member");
 
-    /// <summary>None when done. Codes: InvalidGroupName, UnknownGroup, MetadataUnavailable.</summary>
+    /// <summary>Pauses or resumes a group; returns None on success. Errors: InvalidGroupName, UnknownGroup, MetadataUnavailable.</summary>
     public async ValueTask<Error> PauseAsync(string name, bool isPaused, CancellationToken cancellationToken)
     {
         if (!(await FindAsync(name, cancellationToken)).TryGet(out GroupImage? group, out Error error))
@@ -262,8 +277,9 @@ public sealed partial class GroupMembership
     }
 
     /// <summary>
-    /// Puts out every member that has a partition of the topic: it is told so, and joins again. Nobody gets the partitions while the group is paused, so for that time only the caller moves its positions.
-    /// Codes: UnknownGroup, PreconditionFailed (members come and go; repeat), MetadataUnavailable.
+    /// Evicts every member that owns a partition of the topic; these members get an error and rejoin. The partitions stay unassigned while
+    /// the group is paused, so only the caller changes their offsets. Errors: UnknownGroup, PreconditionFailed (membership is changing;
+    /// retry), MetadataUnavailable.
     /// </summary>
     public async ValueTask<Result<GroupImage>> ReleaseAsync(GroupId id, TopicImage topic, CancellationToken cancellationToken)
     {
@@ -290,7 +306,10 @@ public sealed partial class GroupMembership
         }
     }
 
-    /// <summary>Answers the group as it was; its positions in the partitions are for the caller to forget. Codes: InvalidGroupName, UnknownGroup, GroupNotEmpty, PreconditionFailed (it is changing; repeat), MetadataUnavailable.</summary>
+    /// <summary>
+    /// Deletes a group and returns its last state. The caller must remove its offsets. Errors: InvalidGroupName, UnknownGroup,
+    /// GroupNotEmpty, PreconditionFailed (concurrent change; retry), MetadataUnavailable.
+    /// </summary>
     public async ValueTask<Result<GroupImage>> DeleteAsync(string name, CancellationToken cancellationToken)
     {
         if (!(await FindAsync(name, cancellationToken)).TryGet(out GroupImage? group, out Error error))
@@ -302,7 +321,7 @@ public sealed partial class GroupMembership
         return deleted.IsOk ? group : deleted.Error;
     }
 
-    /// <summary>Answers who waits, and stops coordinating; others take over. Idempotent.</summary>
+    /// <summary>Completes pending requests and stops coordinating; other nodes take over. Idempotent.</summary>
     internal async Task CloseAsync()
     {
         stopping.Cancel();
@@ -310,7 +329,7 @@ public sealed partial class GroupMembership
         await cleaning;
     }
 
-    /// <summary>A caller that counts on something which the group was not made with is told, instead of working on without it.</summary>
+    /// <summary>Returns an error if the caller requires a type, assignor or ordering that the group was not created with.</summary>
     private static Error? Refuse(GroupImage group, GroupType type, Assignor assignor, GroupOrder? order)
     {
         string? wrong = group.Type != type ? $"is {group.Type}, not {type}; use its type or another name"
@@ -321,10 +340,12 @@ public sealed partial class GroupMembership
         return wrong is null ? null : new Error(ErrorCode.GroupTypeMismatch, $"group {group.Name} {wrong}");
     }
 
-    /// <summary>Who beats that often is not out when one heartbeat is lost.</summary>
+    /// <summary>Returns a heartbeat interval short enough for the session to survive one lost heartbeat.</summary>
     private TimeSpan IntervalOf(TimeSpan session) => session / BeatsPerSession < options.HeartbeatInterval ? session / BeatsPerSession : options.HeartbeatInterval;
 
-    /// <summary>Returns when this node knows that the member is out, so that the caller's next request, such as deleting the group, finds it so.</summary>
+    /// <summary>
+    /// Waits until local metadata shows that the member has left, so that a following request, such as deleting the group, sees it.
+    /// </summary>
     private async ValueTask SeeLeavingAsync(GroupMember member, CancellationToken cancellationToken)
     {
         long started = environment.Time.GetTimestamp();
@@ -364,10 +385,10 @@ public sealed partial class GroupMembership
         return topics.FirstOrDefault(topic => !IsThere(topic)) is { } unknown ? new Error(ErrorCode.UnknownTopic, $"topic '{unknown}' does not exist") : null;
     }
 
-    /// <summary>A pattern may wait for its first topic.</summary>
+    /// <summary>Returns whether a subscription is valid. A pattern need not match a topic yet.</summary>
     private bool IsThere(string topic) => TopicPattern.IsOne(topic) || metadata.Image.TryGetTopic(topic, out _);
 
-    /// <summary>A failure is one of ours: it is said, and the loop begins anew after a pause.</summary>
+    /// <summary>Runs a loop. On an unexpected exception, logs it and restarts the loop after a backoff.</summary>
     private async Task KeepRunningAsync(Func<CancellationToken, Task> run)
     {
         while (!stopping.IsCancellationRequested)

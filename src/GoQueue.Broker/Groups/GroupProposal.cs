@@ -7,6 +7,6 @@ namespace GoQueue.Broker.Groups;
 /// <param name="Joins">In the order of the change's joined members.</param>
 internal sealed record GroupProposal(GroupImage Group, MembershipChange Change, IReadOnlyList<WaitingJoin> Joins)
 {
-    /// <summary>The round that waits for it, and the number that it had then.</summary>
+    /// <summary>The assignment round that awaits this proposal, and its number when the proposal was built.</summary>
     public (AssignmentRound Round, int Number)? Round { get; init; }
 }

@@ -5,8 +5,9 @@ using GoQueue.Metadata.Groups;
 namespace GoQueue.Broker.Groups;
 
 /// <summary>
-/// Heartbeats and polls that wait for news of their group: on the node that took them, because every node sees what is decided. So a member hears within milliseconds that it got a partition or
-/// is to give one back, no call between nodes stays open, and whom a change does not concern sleeps on.
+/// Wakes heartbeats and polls that wait for a change to their group. They wait on the node that received them, since every node sees
+/// committed metadata. Members thus learn of assignments and revocations within milliseconds, no peer request stays open, and unaffected
+/// waiters are not woken.
 /// </summary>
 internal sealed class GroupWatches
 {
@@ -14,8 +15,11 @@ internal sealed class GroupWatches
     private readonly SortedDictionary<GroupId, HashSet<Watch>> byGroup = [];
     private MetadataImage seen = MetadataImage.Empty;
 
-    /// <summary>Completes the source when an image has news, the one that is known already included, or when the group is gone. Dispose it to stop watching.</summary>
-    /// <param name="hasNews">Quick, and called from any thread.</param>
+    /// <summary>
+    /// Completes the source when the current or a later image matches the predicate, or the group is deleted. Dispose the result to stop
+    /// watching.
+    /// </summary>
+    /// <param name="hasNews">Must be fast and thread-safe.</param>
     public IDisposable Begin(IMetadataLog metadata, GroupId group, Func<GroupImage, bool> hasNews, TaskCompletionSource woken)
     {
         Watch watch = new(this, group, hasNews, woken);
@@ -29,11 +33,11 @@ internal sealed class GroupWatches
             watches.Add(watch);
         }
 
-        watch.Look(metadata.Image); // after it was noted, so that no change in between is missed
+        watch.Look(metadata.Image); // check after registering, so that no change is missed
         return watch;
     }
 
-    /// <summary>Wakes those who have news in this image.</summary>
+    /// <summary>Wakes the watches affected by this image.</summary>
     public void Follow(MetadataImage image)
     {
         List<Watch> concerned = [];

@@ -7,18 +7,18 @@ using GoQueue.Metadata.Groups;
 namespace GoQueue.Broker.Groups;
 
 /// <summary>
-/// Deletes groups that nobody has used for the retention time; each is looked after by its coordinator. Not while messages are kept that the group has done: who comes back after all would get
-/// them again.
+/// Deletes the groups coordinated by this node that have been unused for the retention time. A group is kept while messages that it settled
+/// are retained, because a returning consumer would receive them again.
 /// </summary>
 internal sealed class IdleGroups(NodeId self, GroupOptions options, BrokerEnvironment environment, IMetadataLog metadata, Coordinators coordinators)
 {
-    /// <summary>Looks in so many parts of the retention time: a group is kept at most that much too long.</summary>
+    /// <summary>Checks per retention period. Deletion is late by at most one check interval.</summary>
     private const int LooksPerRetention = 100;
 
     /// <summary>Whether a consumer that comes back would get messages again.</summary>
     public Func<GroupImage, CancellationToken, Task<bool>>? WouldRepeat { get; set; }
 
-    /// <summary>Told of each group that was deleted, so that the partitions can forget its positions.</summary>
+    /// <summary>Called for each deleted group, to remove its offsets from the partitions.</summary>
     public Func<GroupImage, CancellationToken, Task>? Deleted { get; set; }
 
     /// <summary>Runs until cancelled.</summary>
@@ -41,7 +41,7 @@ internal sealed class IdleGroups(NodeId self, GroupOptions options, BrokerEnviro
 
     private async Task DeleteAsync(GroupImage group, CancellationToken cancellationToken)
     {
-        // Refused when somebody used it in the meantime; whatever else is wrong, the next look tries again.
+        // Rejected if the group was used meanwhile. The next check retries after any other error.
         Result<MetadataOutcome> deleted = await metadata.DecideAsync(new DeleteGroupCommand(group.Id, group.Version), cancellationToken);
         if (deleted.IsOk)
         {

@@ -4,7 +4,7 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Broker.Groups;
 
-/// <summary>Steps of rounds and their answers between nodes (docs/internals/group-calls.md).</summary>
+/// <summary>Encodes rebalance steps and their responses for the peer protocol (docs/internals/group-calls.md).</summary>
 internal static class RoundFields
 {
     private const byte Offer = 1;
@@ -36,7 +36,7 @@ internal static class RoundFields
         }
     }
 
-    /// <summary>Null for a kind that there is not.</summary>
+    /// <summary>Parses a step. Returns null for an unknown kind.</summary>
     public static RoundStep? ReadStep(this ref FieldReader from) => from.ReadByte() switch
     {
         Offer => new RoundStep.Offer(from.ReadGuid(), from.ReadName(RoundStep.MaxNameLength), ReadParts(ref from), TimeSpan.FromMilliseconds(from.ReadInt32())),

@@ -1,17 +1,17 @@
 namespace GoQueue.Broker.Groups;
 
-/// <summary>What a coordinator remembers of a member. Lost with the coordinator; the next one begins anew and gives everybody the full time.</summary>
+/// <summary>A member's in-memory session on the coordinator. A new coordinator gives every member a full session timeout.</summary>
 internal sealed class Session
 {
-    /// <summary>Last sign of life.</summary>
+    /// <summary>The time of the last heartbeat.</summary>
     public TimeSpan Heard { get; set; }
 
-    /// <summary>A static member that left for now: its partitions wait for it until the session is over (G7).</summary>
+    /// <summary>Whether this static member has left temporarily. It keeps its partitions until the session expires (G7).</summary>
     public bool HasLeft { get; set; }
 
-    /// <summary>The oldest revocation that it has not confirmed, as the group epoch it came with; 0 for none.</summary>
+    /// <summary>The group epoch of the oldest unconfirmed revocation; 0 if none.</summary>
     public int RevokedAt { get; set; }
 
-    /// <summary>When that one was seen first.</summary>
+    /// <summary>When the oldest unconfirmed revocation was first seen.</summary>
     public TimeSpan RevokedSince { get; set; }
 }

@@ -3,8 +3,8 @@ using GoQueue.Metadata.Groups;
 
 namespace GoQueue.Broker.Groups;
 
-/// <summary>Somebody who wants to join and waits for the decision.</summary>
-/// <param name="member">Without a number.</param>
+/// <summary>A pending join request.</summary>
+/// <param name="member">The joining member, which has no number yet.</param>
 internal sealed class WaitingJoin(MemberImage member, TimeSpan arrived, CancellationToken cancelled)
 {
     private readonly TaskCompletionSource<Result<GroupAnswer>> answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -13,7 +13,7 @@ internal sealed class WaitingJoin(MemberImage member, TimeSpan arrived, Cancella
 
     public TimeSpan Arrived { get; } = arrived;
 
-    /// <summary>Nobody waits for the answer any more.</summary>
+    /// <summary>Cancelled when the caller stops waiting for the response.</summary>
     public CancellationToken Cancelled { get; set; } = cancelled;
 
     public Task<Result<GroupAnswer>> Answer => answer.Task;

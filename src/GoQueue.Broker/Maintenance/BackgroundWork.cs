@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace GoQueue.Broker.Maintenance;
 
-/// <summary>What a broker does by itself for as long as it runs.</summary>
+/// <summary>Runs and tracks the broker's background tasks.</summary>
 internal sealed class BackgroundWork(TimeProvider time, ILogger logger, CancellationToken stopping)
 {
     private static readonly TimeSpan BetweenFailures = TimeSpan.FromSeconds(1);
@@ -47,7 +47,10 @@ internal sealed class BackgroundWork(TimeProvider time, ILogger logger, Cancella
         }
     }
 
-    /// <summary>A failure that nobody foresaw is logged and the work begun again: expired leases, say, would wait for the next start of the node. Never fails.</summary>
+    /// <summary>
+    /// Runs the work, and logs and restarts it after an unexpected exception. Otherwise tasks such as lease expiry would stop until the
+    /// node restarts. Never throws.
+    /// </summary>
     /// <param name="work">Returns when it is cancelled, and not before.</param>
     public async Task RunAsync(string name, Func<CancellationToken, Task> work)
     {

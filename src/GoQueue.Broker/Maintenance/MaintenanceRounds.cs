@@ -4,10 +4,13 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Maintenance;
 
-/// <summary>Goes round the partitions in the background, one after the other: retention, idle producers, compaction; opens those that could not be opened, and removes those that belong elsewhere.</summary>
+/// <summary>
+/// Periodically applies retention, producer expiry and compaction to each partition in turn. Also retries partitions that failed to open
+/// and removes stray replicas.
+/// </summary>
 internal sealed class MaintenanceRounds(BrokerOptions options, BrokerEnvironment environment, PartitionTable partitions)
 {
-    /// <summary>Partitions that one thread looks after in one go.</summary>
+    /// <summary>Partitions processed per work item.</summary>
     private const int Stretch = 100;
 
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -31,7 +34,7 @@ internal sealed class MaintenanceRounds(BrokerOptions options, BrokerEnvironment
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // the end is asked for
+            // Shutting down.
         }
     }
 

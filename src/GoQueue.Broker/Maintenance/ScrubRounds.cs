@@ -3,8 +3,8 @@ using GoQueue.Broker.PartitionLoops;
 namespace GoQueue.Broker.Maintenance;
 
 /// <summary>
-/// Goes round the partitions in the background and reads what nobody reads, so that damage is found while other replicas are sound. Apart from
-/// <see cref="MaintenanceRounds"/>, because a round takes as long as its rate makes it, and retention does not wait for that.
+/// Verifies stored data in the background, to find corruption while other replicas are still intact. Separate from
+/// <see cref="MaintenanceRounds"/> so that a slow, rate-limited pass does not delay retention.
 /// </summary>
 internal sealed class ScrubRounds(BrokerOptions options, BrokerEnvironment environment, PartitionTable partitions)
 {
@@ -17,7 +17,7 @@ internal sealed class ScrubRounds(BrokerOptions options, BrokerEnvironment envir
             {
                 if (options.ScrubBytesPerSecond == 0)
                 {
-                    continue; // turned off, for now
+                    continue; // currently disabled
                 }
 
                 foreach (PartitionLoop loop in partitions.InOrder().TakeWhile(_ => options.ScrubBytesPerSecond > 0))
@@ -31,7 +31,7 @@ internal sealed class ScrubRounds(BrokerOptions options, BrokerEnvironment envir
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // the end is asked for
+            // Shutting down.
         }
     }
 

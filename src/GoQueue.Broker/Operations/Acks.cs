@@ -1,12 +1,12 @@
 namespace GoQueue.Broker.Operations;
 
-/// <summary>When a publish is answered.</summary>
+/// <summary>When the broker acknowledges a publish.</summary>
 public enum Acks
 {
-    /// <summary>At once; nothing is promised.</summary>
+    /// <summary>Immediately, with no guarantee.</summary>
     None = 0,
 
-    /// <summary>When the leader has it, flushed as the topic's flush mode says.</summary>
+    /// <summary>When the leader has stored the batch according to the topic's flush mode.</summary>
     Leader = 1,
 
     /// <summary>When the high watermark has passed it: every in-sync replica has it (docs/rules.md R1).</summary>

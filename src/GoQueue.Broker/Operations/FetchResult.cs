@@ -14,21 +14,23 @@ public sealed class FetchResult : IDisposable
     public required IReadOnlyList<BufferSlice> Slices { get; init; }
 
     /// <summary>
-    /// Where to go on reading. Beyond the last returned batch; equal to the asked offset when there was nothing. With LogTruncated: where this log parts
-    /// from what the reader read, or later (see <see cref="LastEpoch"/>).
+    /// The offset to fetch next: after the last returned batch, or the requested offset if there was none. With LogTruncated, an upper
+    /// bound on the divergence offset (see <see cref="LastEpoch"/>).
     /// </summary>
     public required Offset NextOffset { get; init; }
 
     /// <summary>
-    /// Leader epoch of the record before <see cref="NextOffset"/>, for <see cref="FetchRequest.LastEpoch"/> of the next request (docs/rules.md E7); none at the start of the
-    /// log, or when it is not known. With LogTruncated: the largest epoch of this log not above the reader's; a reader that never saw it cuts to the end
-    /// of its largest smaller one and asks again (E4).
+    /// The leader epoch of the record before <see cref="NextOffset"/>, to pass as <see cref="FetchRequest.LastEpoch"/> next time
+    /// (docs/rules.md E7). None at the log start or if unknown. With LogTruncated, this log's largest epoch not above the reader's. A
+    /// reader that never saw that epoch rewinds to the end of its next lower one and retries (E4).
     /// </summary>
     public LeaderEpoch LastEpoch { get; init; } = LeaderEpoch.None;
 
     public required Offset HighWatermark { get; init; }
 
-    /// <summary>Where the partition begins; none when a new leader does not know it yet (ADR 0017). A follower tells what it heard last.</summary>
+    /// <summary>
+    /// The log start offset; None if a new leader does not know it yet (ADR 0017). A follower returns the last value that it received.
+    /// </summary>
     public required Offset LogStartOffset { get; init; }
 
     public bool IsOk => Error.Code == ErrorCode.None;

@@ -6,29 +6,35 @@ namespace GoQueue.Broker.Operations;
 public interface IPartitionRequests
 {
     /// <summary>
-    /// Validates, orders and stores one batch; answers as its acks say. Overload, a full disk and bad batches are refused before any work is
-    /// done. Not cancellable: once handed over, the answer is the truth. Publishes to one partition are stored in call order.
+    /// Validates, sequences and stores one batch, completing according to its acks level. Overload, a full disk and invalid batches are
+    /// rejected with no effect. Not cancellable, so that the response always reflects the outcome. Publishes to one partition are stored in
+    /// call order.
     /// </summary>
     ValueTask<PublishReceipt> PublishAsync(PublishRequest request);
 
-    /// <summary>Reads, waiting up to the request's time for the first batch. The caller disposes the result. Codes: UnknownPartition,
-    /// OffsetOutOfRange, OffsetNotAvailable (of a follower, or a new leader), NotLeader, LogTruncated, FencedLeaderEpoch, UnknownLeaderEpoch, CorruptLog,
-    /// StorageFailure, ShuttingDown.</summary>
+    /// <summary>
+    /// Reads, waiting up to the request's time for the first batch. The caller disposes the result. Errors: UnknownPartition,
+    /// OffsetOutOfRange, OffsetNotAvailable (of a follower, or a new leader), NotLeader, LogTruncated, FencedLeaderEpoch,
+    /// UnknownLeaderEpoch, CorruptLog, StorageFailure, ShuttingDown.
+    /// </summary>
     ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken cancellationToken);
 
     /// <summary>
-    /// The readable range now. Its end is at least that of everything that was acknowledged before the call (L11): the leader answers when it has proved that it still
-    /// leads (ADR 0013). Codes: UnknownPartition, StorageFailure, NotLeader, OffsetNotAvailable (a new leader that does not know yet).
+    /// Returns the readable range. The end is after every message acknowledged before the call (L11), because the leader first confirms its
+    /// leadership (ADR 0013). Errors: UnknownPartition, StorageFailure, NotLeader, OffsetNotAvailable (on a new leader).
     /// </summary>
     ValueTask<Result<PartitionOffsets>> OffsetsAsync(TopicPartition partition, CancellationToken cancellationToken);
 
     /// <summary>
-    /// As <see cref="OffsetsAsync"/>, with ends directly behind the last message: state records that follow it are left out. For readers who are not shown any and would wait for ever to come
-    /// to the end. Whoever does not know where state records are says the whole range.
+    /// Like <see cref="OffsetsAsync"/>, but the end offsets exclude trailing state records. For readers that never see state records and
+    /// would otherwise never reach the end. The default implementation returns the whole range.
     /// </summary>
     ValueTask<Result<PartitionOffsets>> MessageRangeAsync(TopicPartition partition, CancellationToken cancellationToken) => OffsetsAsync(partition, cancellationToken);
 
-    /// <summary>Returns when there may be a message at or behind the offset, when the time is over, when the leadership ends or the token is cancelled; the caller looks again. Never throws.</summary>
+    /// <summary>
+    /// Waits until there may be a message at or after the offset. Also returns on timeout, cancellation or loss of leadership, so the
+    /// caller must recheck. Never throws.
+    /// </summary>
     async ValueTask WaitForMessagesAsync(TopicPartition partition, Offset from, TimeSpan timeout, CancellationToken cancellationToken)
     {
         try
@@ -37,16 +43,21 @@ public interface IPartitionRequests
         }
         catch (OperationCanceledException)
         {
-            // The caller has found something elsewhere.
+            // The caller found messages in another partition.
         }
     }
 
-    /// <summary>The first offset that is kept, as the leader knows it; asks nobody else. Codes: UnknownPartition, StorageFailure, NotLeader.</summary>
+    /// <summary>
+    /// Returns the leader's log start offset without confirming leadership. Errors: UnknownPartition, StorageFailure, NotLeader.
+    /// </summary>
     ValueTask<Result<Offset>> LogStartAsync(TopicPartition partition, CancellationToken cancellationToken);
 
     /// <summary>First offset whose timestamp is at or after <paramref name="time"/>; <see cref="Offset.None"/> when there is none (docs/rules.md X1).</summary>
     ValueTask<Result<Offset>> OffsetForTimeAsync(TopicPartition partition, UnixMillis time, CancellationToken cancellationToken);
 
-    /// <summary>Asks the leader for what a feature defines. The caller disposes the answer. Codes: those of the operation, UnknownPartition, NotLeader, StorageFailure.</summary>
+    /// <summary>
+    /// Runs a feature-specific operation on the leader. The caller disposes the response. Errors: the operation's, UnknownPartition,
+    /// NotLeader, StorageFailure.
+    /// </summary>
     ValueTask<OperationReply> OperateAsync(TopicPartition partition, PartitionOperation operation, CancellationToken cancellationToken);
 }

@@ -5,17 +5,18 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Operations;
 
-/// <summary>Asks the leader of a partition to let it begin later: what is before that is gone for everybody, and its room comes back.</summary>
+/// <summary>Advances a partition's log start offset, which deletes earlier messages for all consumers and frees disk space.</summary>
 public static class MessageDeletion
 {
-    /// <summary>What a caller waits for: replicas that do not answer leave the in-sync set after ten seconds.</summary>
+    /// <summary>The operation timeout. Longer than the ten seconds after which an unresponsive replica leaves the ISR.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
-    /// <summary>Deletes everything before an offset. Messages that wait for their time, and positions of groups, stay.</summary>
-    /// <param name="before">Not beyond the high watermark; none for everything that is committed.</param>
+    /// <summary>Deletes all messages before an offset. Pending delayed messages and group offsets are kept.</summary>
+    /// <param name="before">At most the high watermark. None deletes all committed messages.</param>
     /// <returns>
-    /// Where the partition begins now, at or behind the offset. Codes: OffsetOutOfRange, PreconditionFailed (a compacted topic), Timeout (it will begin there, but not all replicas in sync have said so yet),
-    /// and those of <see cref="IPartitionRequests.OperateAsync"/>.
+    /// The new log start offset, at or after the requested one. Errors: OffsetOutOfRange, PreconditionFailed (compacted topic), Timeout
+    /// (the deletion will take effect, but not all in-sync replicas have confirmed it), and those of
+    /// <see cref="IPartitionRequests.OperateAsync"/>.
     /// </returns>
     public static async ValueTask<Result<Offset>> DeleteMessagesAsync(this IPartitionRequests partitions, TopicPartition partition, Offset before, CancellationToken cancellationToken)
     {
@@ -28,8 +29,8 @@ public static class MessageDeletion
             : new Error(ErrorCode.MalformedRequest, "the leader's response with the log start offset is malformed");
     }
 
-    /// <summary>Why a partition cannot begin at an offset; null when it can. Codes: PreconditionFailed, OffsetOutOfRange.</summary>
-    /// <param name="end">Its high watermark.</param>
+    /// <summary>Validates a new log start offset. Returns null, PreconditionFailed or OffsetOutOfRange.</summary>
+    /// <param name="end">The partition's high watermark.</param>
     public static Error? WhyNot(CleanupPolicy policy, PartitionIndex partition, Offset before, Offset end) =>
         policy == CleanupPolicy.Compact ? new Error(ErrorCode.PreconditionFailed,
             "a compacted topic retains the latest message of each key: to delete a key, publish a tombstone (the key without a value)")
@@ -37,7 +38,7 @@ public static class MessageDeletion
             $"partition {partition} ends at offset {end}; cannot delete up to offset {before}, which is beyond the end")
         : null;
 
-    /// <summary>Of the question, and of the answer.</summary>
+    /// <summary>Parses the offset in a request or response.</summary>
     internal static Offset? ReadOffset(ReadOnlySpan<byte> body)
     {
         FieldReader from = new(body);

@@ -1,6 +1,6 @@
 namespace GoQueue.Broker.Operations;
 
-/// <summary>The operations that a partition's leader knows. Numbers are part of the peer protocol.</summary>
+/// <summary>The operations that a partition leader handles. The values are part of the peer protocol.</summary>
 public enum OperationKind
 {
     /// <summary>Leases messages to a consumer of a group.</summary>
@@ -12,49 +12,49 @@ public enum OperationKind
     /// <summary>Moves a group's position: a commit or a reset.</summary>
     CommitPosition = 3,
 
-    /// <summary>Where a group stands.</summary>
+    /// <summary>Returns a group's committed offset and lag.</summary>
     DescribePosition = 4,
 
     /// <summary>Waits until there may be something to lease.</summary>
     AwaitMessages = 5,
 
-    /// <summary>Forgets a group that was deleted.</summary>
+    /// <summary>Removes a deleted group's state.</summary>
     ForgetGroup = 6,
 
-    /// <summary>Takes back everything that the owner of an exclusive group's partition has leased.</summary>
+    /// <summary>Revokes all leases of the partition's owner in an exclusive group.</summary>
     ReturnLeases = 7,
 
-    /// <summary>How many messages before an offset a group has not done.</summary>
+    /// <summary>Counts a group's unsettled messages below an offset.</summary>
     CountUnsettled = 8,
 
     /// <summary>How many messages a consumer has leased from all partitions that the same node leads.</summary>
     CountLeased = 9,
 
-    /// <summary>What a group has done with single messages.</summary>
+    /// <summary>Returns a group's delivery state for individual messages.</summary>
     DescribeMessages = 85,
 
-    /// <summary>What waits of each priority, by group.</summary>
+    /// <summary>Returns the backlog per priority, by group.</summary>
     DescribeLanes = 50,
 
-    /// <summary>Keeps messages until their time.</summary>
+    /// <summary>Stores delayed messages.</summary>
     ScheduleMessages = 20,
 
-    /// <summary>Messages that wait, in the order of their times, or one of them.</summary>
+    /// <summary>Lists pending delayed messages by due time, or gets one.</summary>
     ListScheduled = 21,
 
-    /// <summary>Cancels a message that waits, or gives it another time.</summary>
+    /// <summary>Cancels or reschedules a delayed message.</summary>
     ChangeScheduled = 22,
 
-    /// <summary>Makes a recurring schedule.</summary>
+    /// <summary>Creates a recurring schedule.</summary>
     CreateSchedule = 23,
 
-    /// <summary>The recurring schedules of a partition, or one of them.</summary>
+    /// <summary>Lists a partition's recurring schedules, or gets one.</summary>
     ListSchedules = 24,
 
-    /// <summary>Ends a recurring schedule.</summary>
+    /// <summary>Deletes a recurring schedule.</summary>
     DeleteSchedule = 25,
 
-    /// <summary>How many messages wait and were delivered, and how late.</summary>
+    /// <summary>Returns the pending count, delivered count and lateness of delayed messages.</summary>
     DescribeDelays = 26,
 
     /// <summary>Writes the marker that commits or aborts a transaction in the partition.</summary>
@@ -63,9 +63,9 @@ public enum OperationKind
     /// <summary>Makes another operation part of a transaction.</summary>
     Enlist = 31,
 
-    /// <summary>Lets the partition begin at a later offset.</summary>
+    /// <summary>Advances the log start offset.</summary>
     DeleteMessages = 107,
 
-    /// <summary>How large the log is.</summary>
+    /// <summary>Returns the log size.</summary>
     MeasureLog = 108,
 }

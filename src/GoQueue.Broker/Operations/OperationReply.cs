@@ -2,8 +2,8 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Operations;
 
-/// <summary>The answer to a <see cref="PartitionOperation"/>. Owns references on its slices until disposed.</summary>
-/// <param name="Body">As the kind defines it; empty with a refusal.</param>
+/// <summary>The response to a <see cref="PartitionOperation"/>. Owns references to its slices until disposed.</summary>
+/// <param name="Body">The operation-specific payload; empty on error.</param>
 /// <param name="Slices">Whole record batches as stored.</param>
 public sealed record OperationReply(Error Error, ReadOnlyMemory<byte> Body, IReadOnlyList<BufferSlice> Slices) : IDisposable
 {

@@ -2,16 +2,19 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Operations;
 
-/// <summary>What a feature asks of whoever leads a partition, in the same bytes for this node and another.</summary>
-/// <param name="Body">As the kind defines it; stays as it is until the answer is there.</param>
+/// <summary>A feature-specific request to a partition leader, encoded identically for local and remote leaders.</summary>
+/// <param name="Body">The operation-specific payload. Must not change until the response arrives.</param>
 public readonly record struct PartitionOperation(OperationKind Kind, ReadOnlyMemory<byte> Body)
 {
-    /// <summary>How long the answer may wait for something to happen.</summary>
+    /// <summary>The long-poll time.</summary>
     public TimeSpan MaxWait { get; init; }
 
-    /// <summary>How long another node may take beyond the wait, and no waiting for a leader where there is none: the caller has other partitions to ask. Null: as for every request.</summary>
+    /// <summary>
+    /// The forwarding timeout, in addition to the long-poll time. If set, the request also does not wait for a leader election, so that the
+    /// caller can try other partitions. Null uses the defaults.
+    /// </summary>
     public TimeSpan? Timeout { get; init; }
 
-    /// <summary>Whether it may be asked again when nobody knows what became of the first time.</summary>
+    /// <summary>Whether the operation is safe to retry after an unknown outcome.</summary>
     public bool IsRepeatable { get; init; }
 }

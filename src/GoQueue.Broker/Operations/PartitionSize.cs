@@ -7,7 +7,7 @@ namespace GoQueue.Broker.Operations;
 /// <summary>Asks the leader of a partition how large its log is.</summary>
 public static class PartitionSize
 {
-    /// <summary>Bytes on the disk of the leader. Codes: those of <see cref="IPartitionRequests.OperateAsync"/>.</summary>
+    /// <summary>Bytes on the disk of the leader. Errors: those of <see cref="IPartitionRequests.OperateAsync"/>.</summary>
     public static async ValueTask<Result<long>> SizeAsync(this IPartitionRequests partitions, TopicPartition partition, CancellationToken cancellationToken)
     {
         using OperationReply reply = await partitions.OperateAsync(partition, new PartitionOperation(OperationKind.MeasureLog, default) { IsRepeatable = true }, cancellationToken);

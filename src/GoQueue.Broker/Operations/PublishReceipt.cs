@@ -2,23 +2,25 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Operations;
 
-/// <summary>The answer to a publish. On refusal <see cref="Error"/> says why and the offset is <see cref="Offset.None"/>.</summary>
-/// <param name="BaseOffset">Offset of the batch's first record; for a recognised repeat the offset of the first attempt (docs/rules.md I1).</param>
+/// <summary>The response to a publish. On failure, <see cref="Error"/> is set and the offset is <see cref="Offset.None"/>.</summary>
+/// <param name="BaseOffset">The offset of the batch's first record. For a duplicate, the original's offset (docs/rules.md I1).</param>
 /// <param name="Timestamp">Largest timestamp of the batch as stored.</param>
 /// <param name="Replicas">Replicas that hold the batch now.</param>
-/// <param name="Flushed">Whether each of them has it on its device.</param>
+/// <param name="Flushed">Whether those replicas have all fsynced the batch.</param>
 public readonly record struct PublishReceipt(Error Error, Offset BaseOffset, UnixMillis Timestamp, int Replicas, bool Flushed)
 {
     public bool IsOk => Error.Code == ErrorCode.None;
 
-    /// <summary>Messages that were there already, as their ids say, by rising index; null when there are none. The others stand where their place in the batch says.</summary>
+    /// <summary>
+    /// The messages deduplicated by id, sorted by index; null if none. Every other message is at the base offset plus its index.
+    /// </summary>
     public RepeatedMessage[]? Repeats { get; init; }
 
-    /// <summary>All messages of the batch, when partitions were added and some of them went there instead; null otherwise.</summary>
+    /// <summary>The locations of all messages, if some were rerouted to added partitions; otherwise null.</summary>
     public StoredMessage[]? Moved { get; init; }
 
-    /// <summary>Where a message of the batch is. The offset is none when it is not known.</summary>
-    /// <param name="index">Its place in the batch as it was sent.</param>
+    /// <summary>Returns where a message was stored. The offset is None if unknown.</summary>
+    /// <param name="index">The message's index in the batch as sent.</param>
     public StoredMessage Find(int index)
     {
         if (Moved is { } moved)

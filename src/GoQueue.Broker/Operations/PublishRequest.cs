@@ -3,14 +3,20 @@ using GoQueue.Core;
 namespace GoQueue.Broker.Operations;
 
 /// <summary>
-/// One record batch for one partition. The batch is as a client encoded it (base offset and leader epoch are ours to set); the broker
-/// validates it. Handing the request over hands over one reference of the buffer, whatever the answer is.
+/// A request to publish one client-encoded batch to one partition. The broker validates it and sets the base offset and leader epoch.
+/// Submitting the request transfers one buffer reference, regardless of the outcome.
 /// </summary>
 public readonly record struct PublishRequest(TopicPartition Partition, SharedBuffer Batch, Acks Acks)
 {
-    /// <summary>Of a client that keeps its identity over transactions: the epoch of that. Its sequences go on from transaction to transaction since then. -1 for others.</summary>
+    /// <summary>
+    /// For a client that keeps one identity across transactions, that identity's epoch; its sequences continue across all transactions
+    /// since then. -1 for other clients.
+    /// </summary>
     public short Since { get; init; } = -1;
 
-    /// <summary>Partitions of the topic that were known when the messages were given to this one by their keys; 0: not said. PreconditionFailed when others have some of those keys by now.</summary>
+    /// <summary>
+    /// Partition count the sender used to route the keys; 0 skips the check. The publish fails with PreconditionFailed if keys have since
+    /// moved to other partitions.
+    /// </summary>
     public int KnownPartitions { get; init; }
 }

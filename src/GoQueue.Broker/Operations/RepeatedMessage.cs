@@ -2,8 +2,8 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Operations;
 
-/// <summary>A message whose id had come before.</summary>
-/// <param name="Index">Its place in the batch as it was sent.</param>
-/// <param name="Offset">Of the first message with that id.</param>
-/// <param name="Timestamp">Largest one of the batch in which that is stored.</param>
+/// <summary>A message that was deduplicated by its id.</summary>
+/// <param name="Index">The message's index in the batch as sent.</param>
+/// <param name="Offset">The offset of the original message.</param>
+/// <param name="Timestamp">The largest timestamp in the original's batch.</param>
 public readonly record struct RepeatedMessage(int Index, Offset Offset, UnixMillis Timestamp);

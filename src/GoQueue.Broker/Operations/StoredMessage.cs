@@ -2,10 +2,10 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Operations;
 
-/// <summary>Where a published message is.</summary>
-/// <param name="IsRepeat">It was there before this publish.</param>
+/// <summary>The location of a published message.</summary>
+/// <param name="IsRepeat">Whether the message was a duplicate of one already stored.</param>
 public readonly record struct StoredMessage(Offset Offset, UnixMillis Timestamp, bool IsRepeat)
 {
-    /// <summary>Where its key was by then, when that is not the partition that was asked for.</summary>
+    /// <summary>The actual partition, if the key had moved from the requested one.</summary>
     public PartitionIndex? MovedTo { get; init; }
 }

@@ -6,13 +6,15 @@ using GoQueue.Partitions.Transactions;
 namespace GoQueue.Broker.PartitionLoops;
 
 /// <summary>
-/// Hides what aborted transactions wrote from readers of committed messages. Their batches come without records, as compaction leaves them, so every reader passes over them, and groups settle them
-/// like anything that is gone (docs/rules.md RC3, RC6).
+/// Hides aborted transactions from read-committed consumers. Aborted batches are returned empty, as after compaction, so readers skip them
+/// and groups settle them like deleted records (docs/rules.md RC3, RC6).
 /// </summary>
 internal static class AbortedBatches
 {
-    /// <param name="slices">Whole batches of <c>[from, next)</c>; taken over. Given back as they are when nothing was aborted there.</param>
-    /// <param name="aborted">By rising marker.</param>
+    /// <param name="slices">
+    /// The whole batches of <c>[from, next)</c>; ownership is transferred. Returned unchanged if none was aborted.
+    /// </param>
+    /// <param name="aborted">Sorted by marker offset.</param>
     public static IReadOnlyList<BufferSlice> Hide(IReadOnlyList<BufferSlice> slices, ImmutableList<AbortedTransaction> aborted, Offset from, Offset next)
     {
         AbortedTransaction[] here = aborted.IsEmpty ? [] : Between(aborted, from, next);
@@ -50,7 +52,7 @@ internal static class AbortedBatches
     }
 
     /// <summary>Whether the batch was written within one of the transactions.</summary>
-    /// <param name="aborted">By producer, then by first batch.</param>
+    /// <param name="aborted">Sorted by producer, then by first offset.</param>
     public static bool Contains(AbortedTransaction[] aborted, in RecordBatchHeader batch)
     {
         if (!batch.IsTransactional || batch.IsControl)
@@ -63,7 +65,7 @@ internal static class AbortedBatches
         return at >= 0 && aborted[at].Producer == batch.ProducerId && batch.BaseOffset < aborted[at].Marker;
     }
 
-    /// <summary>Those that may have something in the range, by producer and first batch.</summary>
+    /// <summary>Returns the aborted transactions that may overlap the range, sorted by producer and first offset.</summary>
     public static AbortedTransaction[] Between(ImmutableList<AbortedTransaction> aborted, Offset from, Offset next)
     {
         int low = 0;
@@ -84,7 +86,7 @@ internal static class AbortedBatches
 
             if (one.Stable >= next)
             {
-                break; // what ended later began behind the range
+                break; // transactions that ended later started after the range
             }
         }
 

@@ -5,12 +5,12 @@ using GoQueue.Core.Scheduling;
 namespace GoQueue.Broker.PartitionLoops;
 
 /// <summary>
-/// Where work for the turns of a partition comes in, from any thread: publishes, and commands that run before them. Asks for a turn when there is work and none is asked for,
-/// so turns never overlap. Bounded: what is too much is refused here.
+/// A partition's bounded, thread-safe queue of publishes and commands. Commands run before publishes. At most one turn is scheduled at a
+/// time, so turns never overlap. Excess publishes are rejected.
 /// </summary>
 internal sealed class Door(TopicPartition partition, ITurn turn, ITurnScheduler scheduler, TimeProvider time)
 {
-    /// <summary>So much is worth a write, a flush and a round of replication of its own.</summary>
+    /// <summary>Lingering ends at this size, which justifies its own write, fsync and replication round trip.</summary>
     private const int MaxLingeringBytes = 64 << 10;
 
     private readonly Lock gate = new();
@@ -20,17 +20,17 @@ internal sealed class Door(TopicPartition partition, ITurn turn, ITurnScheduler 
     private List<Action> commands = [];
     private long pendingBytes;
     private bool isTurnAsked;
-    private bool isDue; // one of the publishes waits for no company
+    private bool isDue; // at least one queued publish must not linger
     private bool isLingering;
 
-    /// <summary>Why this partition refuses everything, or none.</summary>
+    /// <summary>The error with which the partition rejects all requests, or None.</summary>
     public Error Refusal => refusal.Read();
 
     /// <summary>The partition has failed, closes or is closed.</summary>
     public bool IsClosed => Refusal.Code != ErrorCode.None;
 
-    /// <summary>Takes a publish in, or says why not: then it is not taken over.</summary>
-    /// <param name="mayLinger">It goes with the next turn that something else asks for, or after a moment.</param>
+    /// <summary>Queues a publish or returns an error. On error, the caller keeps ownership.</summary>
+    /// <param name="mayLinger">Whether the publish may wait for the next turn or the linger time instead of scheduling a turn.</param>
     public Error Enter(PublishOperation operation, PartitionLoopOptions options, bool mayLinger = false)
     {
         int size = operation.Batch.Length;
@@ -68,7 +68,7 @@ internal sealed class Door(TopicPartition partition, ITurn turn, ITurnScheduler 
         return default;
     }
 
-    /// <summary>All that is entered by <paramref name="enter"/> is taken by one turn. It must be quick.</summary>
+    /// <summary>Ensures that one turn takes everything that <paramref name="enter"/> queues. The callback must be fast.</summary>
     public void EnterTogether(Action enter)
     {
         lock (gate)
@@ -77,8 +77,8 @@ internal sealed class Door(TopicPartition partition, ITurn turn, ITurnScheduler 
         }
     }
 
-    /// <summary>Asks for work inside a turn; it runs before the publishes that are waiting, also when everything else is refused.</summary>
-    /// <param name="on">Gives the turn if none is asked for; null: whoever gives them all.</param>
+    /// <summary>Queues a command for the partition loop. It runs before queued publishes, even if the partition is closed.</summary>
+    /// <param name="on">Scheduler to use if no turn is scheduled yet. Null uses the partition's scheduler.</param>
     public void Post(Action command, ITurnScheduler? on = null)
     {
         lock (gate)
@@ -113,7 +113,7 @@ internal sealed class Door(TopicPartition partition, ITurn turn, ITurnScheduler 
         return done.Task;
     }
 
-    /// <summary>Refuses everything from now on. A failure is told rather than that the partition is closing, whichever came first.</summary>
+    /// <summary>Rejects all further publishes. A failure takes precedence over ShuttingDown, whichever came first.</summary>
     public void Close(Error why)
     {
         lock (gate)
@@ -125,10 +125,10 @@ internal sealed class Door(TopicPartition partition, ITurn turn, ITurnScheduler 
         }
     }
 
-    /// <summary>Turns that are asked for from now on are given by another scheduler. They still never overlap.</summary>
+    /// <summary>Moves future turns to another scheduler. Turns still never overlap.</summary>
     public void MoveTo(ITurnScheduler other) => scheduler = other;
 
-    /// <summary>The turn takes everything that waits, and leaves its empty lists for what comes next.</summary>
+    /// <summary>Takes all queued work by swapping in the caller's empty lists.</summary>
     public void Take(ref List<PublishOperation> takenPublishes, ref List<Action> takenCommands)
     {
         lock (gate)
@@ -139,7 +139,7 @@ internal sealed class Door(TopicPartition partition, ITurn turn, ITurnScheduler 
         }
     }
 
-    /// <summary>The turn is over: asks for the next one if something came in meanwhile.</summary>
+    /// <summary>Ends the turn and schedules another if work is due.</summary>
     public void EndTurn()
     {
         lock (gate)
@@ -154,7 +154,7 @@ internal sealed class Door(TopicPartition partition, ITurn turn, ITurnScheduler 
         scheduler.Schedule(turn);
     }
 
-    /// <summary>Never fails.</summary>
+    /// <summary>Schedules a turn after the linger time. Never throws.</summary>
     private async Task LingerAsync()
     {
         await Task.Delay(Lingering.OfBatches, time);

@@ -7,29 +7,30 @@ using GoQueue.Storage.Pending;
 namespace GoQueue.Broker.PartitionLoops;
 
 /// <summary>
-/// The files in which parts of the fold keep what is pending for long. Used inside turns; <see cref="WriteTaken"/> and <see cref="Tidy"/> beside them, and reading on any thread. What is sealed follows from the log: until a
-/// snapshot counts on its file, nothing is lost when that was not written, so no publish waits for it.
+/// Manages the pending files that hold long-lived partition state. Used on the partition loop, except that <see cref="WriteTaken"/> and
+/// <see cref="Tidy"/> run in the background and reads are thread-safe. Publishes do not wait for these files, because sealed entries can be
+/// rebuilt from the log until a snapshot depends on them.
 /// </summary>
 internal sealed class FoldFiles(PartitionLog log) : IDisposable
 {
-    /// <summary>Bytes read and written before others get the thread.</summary>
+    /// <summary>Bytes to read and write before yielding the thread.</summary>
     private const long StepBytes = 4 << 20;
 
-    /// <summary>So many seals wait in memory to be written; with more, turns wait for the disk.</summary>
+    /// <summary>Maximum unwritten seals in memory. Beyond this, the partition loop waits for the disk.</summary>
     private const int MaxWaiting = 4;
 
     private readonly SortedDictionary<short, PendingFiles> byPart = new(new PartitionState().Pending.ToDictionary(static part => part.Part, part => log.OpenPending(part.Part, part.Entries.IsSearched)));
-    private readonly Dictionary<short, long> taken = []; // the last seal of each part that went to those who write
-    private readonly Queue<(PendingFiles Files, SealedEntries Entries)> waiting = []; // under itself
+    private readonly Dictionary<short, long> taken = []; // each part's last seal queued for writing
+    private readonly Queue<(PendingFiles Files, SealedEntries Entries)> waiting = []; // also its own lock
     private readonly Lock writing = new(); // held while a file is written
-    private readonly List<Kept> kept = []; // what snapshots count on, the oldest first
-    private Kept? settled; // all snapshots count on it
+    private readonly List<Kept> kept = []; // snapshot dependencies, oldest first
+    private Kept? settled; // the dependencies common to all snapshots
     private volatile bool hasWork;
 
-    /// <summary>Files may have to be written, joined or deleted. Any thread.</summary>
+    /// <summary>Whether files may need to be written, merged or deleted. Thread-safe.</summary>
     public bool HasWork => hasWork || WaitingCount > 0;
 
-    /// <summary>More waits than the memory is for.</summary>
+    /// <summary>Whether the number of unwritten seals exceeds the limit.</summary>
     public bool IsBehind => WaitingCount > MaxWaiting;
 
     private int WaitingCount
@@ -43,11 +44,11 @@ internal sealed class FoldFiles(PartitionLog log) : IDisposable
         }
     }
 
-    /// <summary>Null for a part that has none.</summary>
+    /// <summary>Returns the files of a state part, or null if it uses none.</summary>
     public PendingFiles? Of(short part) => byPart.GetValueOrDefault(part);
 
-    /// <summary>The fold is as a snapshot says, or empty, and the log is about to be applied.</summary>
-    /// <param name="at">Of the snapshot; none without one.</param>
+    /// <summary>Resets the files to match a restored or empty state. Call before replaying the log.</summary>
+    /// <param name="at">The snapshot offset; None without a snapshot.</param>
     public void Restored(PartitionState state, Offset at)
     {
         kept.Clear();
@@ -68,7 +69,7 @@ internal sealed class FoldFiles(PartitionLog log) : IDisposable
         }
     }
 
-    /// <summary>Takes what is sealed, to be written, and has the state let go of what is.</summary>
+    /// <summary>Queues new seals for writing and releases the written ones from the state.</summary>
     public void Take(PartitionState state)
     {
         foreach ((short part, PendingSeals entries) in state.Pending)
@@ -90,8 +91,8 @@ internal sealed class FoldFiles(PartitionLog log) : IDisposable
         }
     }
 
-    /// <summary>Writes what was taken; false when there was nothing. Any thread.</summary>
-    /// <exception cref="Storage.Directories.DiskFullException">No room: the rest waits.</exception>
+    /// <summary>Writes the queued seals. Returns false if there were none. Thread-safe.</summary>
+    /// <exception cref="Storage.Directories.DiskFullException">The disk is full; the remaining seals stay queued.</exception>
     public bool WriteTaken()
     {
         bool hasWritten = false;
@@ -103,7 +104,7 @@ internal sealed class FoldFiles(PartitionLog log) : IDisposable
         return hasWritten;
     }
 
-    /// <summary>The state is not one to be kept.</summary>
+    /// <summary>Discards the unwritten seals of a state that will not be persisted.</summary>
     public void Forget(PartitionState state)
     {
         foreach ((_, PendingSeals entries) in state.Pending)
@@ -112,8 +113,10 @@ internal sealed class FoldFiles(PartitionLog log) : IDisposable
         }
     }
 
-    /// <summary>A snapshot of the state is written, or about to be: older ones go, and with them the reason to keep files as they are.</summary>
-    /// <param name="mayTidy">No other snapshot than those of the log counts on the files.</param>
+    /// <summary>
+    /// Records a snapshot that is or will be written. Files pinned only by deleted snapshots can then be merged or deleted.
+    /// </summary>
+    /// <param name="mayTidy">True if only the log's own snapshots depend on the files.</param>
     public void Saved(Offset at, PartitionState state, bool mayTidy)
     {
         if (WaitingCount == 0 && byPart.Values.All(static files => files.Count == 0))
@@ -128,8 +131,8 @@ internal sealed class FoldFiles(PartitionLog log) : IDisposable
         hasWork = settled is not null;
     }
 
-    /// <summary>Some of the joining and deleting; beside the turns.</summary>
-    /// <exception cref="IOException">The disk failed or is full, or a file is damaged.</exception>
+    /// <summary>Runs one step of merging and deleting files, outside the partition loop.</summary>
+    /// <exception cref="IOException">The disk failed or is full, or a file is corrupt.</exception>
     public void Tidy()
     {
         if (Volatile.Read(ref settled) is not { } safe)
@@ -148,7 +151,7 @@ internal sealed class FoldFiles(PartitionLog log) : IDisposable
         hasWork = isLeft;
     }
 
-    /// <summary>Ends work that is under way.</summary>
+    /// <summary>Stops any work in progress.</summary>
     public void Dispose()
     {
         lock (writing)
@@ -193,7 +196,7 @@ internal sealed class FoldFiles(PartitionLog log) : IDisposable
         }
     }
 
-    /// <summary>What the snapshot of that offset counts on.</summary>
+    /// <summary>The seals and limits that the snapshot at an offset depends on.</summary>
     private sealed class Kept(Offset at, PartitionState state)
     {
         public Offset At => at;

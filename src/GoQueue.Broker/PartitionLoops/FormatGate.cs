@@ -7,13 +7,15 @@ using GoQueue.Metadata.Commands;
 
 namespace GoQueue.Broker.PartitionLoops;
 
-/// <summary>Keeps out of the logs of partitions what replicas on nodes of an older release do not read, as long as the cluster has such nodes (docs/adr/0054). Any thread.</summary>
+/// <summary>
+/// Rejects writes in formats that older releases cannot read, while the cluster still has such nodes (docs/adr/0054). Thread-safe.
+/// </summary>
 internal sealed class FormatGate(IMetadataLog metadata, IPeerTransport? peers)
 {
-    /// <summary>Null when every replica can read it. Code: InvalidArgument.</summary>
+    /// <summary>Returns null if every replica can read the batch, otherwise InvalidArgument.</summary>
     public Error? Refuse(ReadOnlySpan<byte> batch) => metadata.Image.Level == FormatLevel.First && batch.Length >= RecordBatchLayout.HeaderSize && IsNew(new RecordBatchHeader(batch)) ? Refusal() : null;
 
-    /// <summary>The same of what an operation would write.</summary>
+    /// <summary>Returns null if every replica can read the records that the operation writes.</summary>
     public Error? Refuse(OperationKind operation) =>
         operation is OperationKind.ScheduleMessages or OperationKind.CreateSchedule && metadata.Image.Level == FormatLevel.First ? Refusal() : null;
 

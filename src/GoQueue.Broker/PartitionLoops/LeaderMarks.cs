@@ -2,15 +2,15 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.PartitionLoops;
 
-/// <summary>What a leader tells its followers of itself with every answer.</summary>
-/// <param name="FirstKept">The first offset that it still has.</param>
-/// <param name="PromisedStart">The start that it promises, and they are to promise.</param>
-/// <param name="LogStart">Where the partition begins.</param>
+/// <summary>The offsets that a leader includes in every replica fetch response.</summary>
+/// <param name="FirstKept">The first offset that the leader still stores.</param>
+/// <param name="PromisedStart">The leader's promised start, which followers must adopt.</param>
+/// <param name="LogStart">The log start offset.</param>
 internal readonly record struct LeaderMarks(Offset HighWatermark, Offset FirstKept, Offset PromisedStart, Offset LogStart)
 {
-    /// <summary>Before anything was told.</summary>
+    /// <summary>The initial value, before any response is sent.</summary>
     public static readonly LeaderMarks None = new(Offset.None, Offset.None, Offset.None, Offset.None);
 
-    /// <summary>There is something that one who was told <paramref name="told"/> does not know.</summary>
+    /// <summary>Returns whether these offsets have advanced beyond <paramref name="told"/>.</summary>
     public bool IsNewsAfter(in LeaderMarks told) => HighWatermark > told.HighWatermark || PromisedStart > told.PromisedStart || LogStart > told.LogStart;
 }

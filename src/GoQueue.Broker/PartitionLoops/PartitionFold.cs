@@ -11,21 +11,26 @@ using Microsoft.Extensions.Logging;
 
 namespace GoQueue.Broker.PartitionLoops;
 
-/// <summary>The state folded from a partition's log, with its snapshots on the disk: they bound what a restart replays, and what retention may remove. Used inside turns only.</summary>
+/// <summary>
+/// Holds the state derived from a partition's log and manages its snapshots. Snapshots bound the replay at restart and limit what retention
+/// may delete. Used only on the partition loop.
+/// </summary>
 internal sealed class PartitionFold
 {
     private const int ReplayReadBytes = 1 << 20;
 
-    /// <summary>Larger snapshots are written beside the turns: publishes would wait for them.</summary>
+    /// <summary>Larger snapshots are written in the background so that they do not delay publishes.</summary>
     private const int MaxBytesInTurn = 1 << 20;
 
-    /// <summary>What a thread that writes snapshots beside the turns keeps for the next one: large arrays that come and go leave holes in the heap.</summary>
+    /// <summary>
+    /// The largest buffer that a background snapshot thread keeps for reuse. Reallocating large arrays would fragment the heap.
+    /// </summary>
     private const int MaxKeptBytes = 4 << 20;
 
     [ThreadStatic]
     private static ArrayBufferWriter<byte>? buffer;
 
-    /// <summary>State records that call for a snapshot: a restart folds them again, at some microseconds each.</summary>
+    /// <summary>The number of state records that triggers a snapshot. A restart replays them at a few microseconds each.</summary>
     public const int MaxUnsavedRecords = 100_000;
 
     private readonly TopicPartition partition;
@@ -33,14 +38,14 @@ internal sealed class PartitionFold
     private readonly ILogger logger;
     private readonly FoldFiles files;
     private Offset savedAt;
-    private int savedBytes; // of the newest snapshot; set by whoever writes it
+    private int savedBytes; // size of the newest snapshot; set by the thread that writes it
     private long savedRecords;
     private bool isSaveDue;
     private Offset activeSegment;
     private int unsavedRolls;
-    private Offset incomingAt = Offset.None; // a leader's snapshot waits for the log to come so far
-    private volatile PartitionState whole = new(); // the state, but for the time in which it is restored
-    private Offset keptIncomingAt = Offset.None; // it is folded in, and stays until a snapshot of our own is committed
+    private Offset incomingAt = Offset.None; // offset of a leader's snapshot that the log has not reached yet
+    private volatile PartitionState whole = new(); // same as State, except during a restore
+    private Offset keptIncomingAt = Offset.None; // an applied leader snapshot, kept until a local one is committed
 
     /// <summary>Restores the state from the newest snapshot and the log above it. Blocks on the disk.</summary>
     public PartitionFold(TopicPartition partition, PartitionLog partitionLog, ILogger logger)
@@ -57,25 +62,27 @@ internal sealed class PartitionFold
         Restore();
         if (!incomingAt.IsNone && !IsProvisional)
         {
-            (keptIncomingAt, incomingAt) = (incomingAt, Offset.None); // folded in, now or before the restart
+            (keptIncomingAt, incomingAt) = (incomingAt, Offset.None); // already applied, now or before the restart
         }
     }
 
     public PartitionState State { get; private set; } = new();
 
-    /// <summary>For readers, on any thread.</summary>
+    /// <summary>The transaction state, for readers on any thread.</summary>
     public TransactionPart Transactions => whole.Transactions;
 
-    /// <summary>False while the log has not come as far as the leader's snapshot that it began with: what was retired before it is not folded in yet.</summary>
+    /// <summary>
+    /// False until a rebuilt log reaches the leader's snapshot. Until then, the state lacks the effects of deleted records.
+    /// </summary>
     public bool IsWhole => incomingAt.IsNone;
 
-    /// <summary>What parts keep for long and not in memory.</summary>
+    /// <summary>The files that hold long-lived state outside memory.</summary>
     public FoldFiles Files => files;
 
-    /// <summary>The log has to come as far as the leader's snapshot, and the files beside it are those that belong to the snapshot.</summary>
+    /// <summary>Whether the log has yet to reach the leader's snapshot. The pending files on disk belong to that snapshot.</summary>
     private bool IsProvisional => !incomingAt.IsNone && partitionLog.EndOffset < incomingAt;
 
-    /// <summary>As at the opening: the log was cut.</summary>
+    /// <summary>Rebuilds the state from a snapshot and the log, on open and after truncation.</summary>
     public void Restore()
     {
         State = new PartitionState();
@@ -107,7 +114,8 @@ internal sealed class PartitionFold
         }
 
         Replay(from);
-        savedAt = partitionLog.EndOffset == Offset.Zero ? Offset.Zero : partitionLog.NewestStateUpTo(partitionLog.EndOffset); // of an empty log none is needed
+        // an empty log needs no snapshot
+        savedAt = partitionLog.EndOffset == Offset.Zero ? Offset.Zero : partitionLog.NewestStateUpTo(partitionLog.EndOffset);
         (activeSegment, unsavedRolls) = (partitionLog.ActiveSegmentStart, 0);
         whole = State;
     }
@@ -115,25 +123,28 @@ internal sealed class PartitionFold
     /// <summary>Forgets everything (a deliberate bug).</summary>
     public void Forget() => whole = State = new PartitionState();
 
-    /// <summary>Folds what a leader sent, as far as it is in the log: repeats are recognised here after a failover.</summary>
-    /// <param name="from">The end of the log before; here and below.</param>
-    /// <param name="ids">Of the batches.</param>
+    /// <summary>Applies replicated batches that were appended, so that this replica can detect duplicates after a failover.</summary>
+    /// <param name="from">The log end offset before the append.</param>
+    /// <param name="ids">The hashed message ids of the batches.</param>
     public void Fetched(ReadOnlySpan<byte> batches, Offset from, HashedIds? ids)
     {
-        State.Mark(); // what was sent is not taken back batch by batch: truncation restores from a snapshot
+        State.Mark(); // no per-batch rollback is needed: truncation restores from a snapshot
         State.MessageIds.Hashed = ids;
         Apply(batches, from);
         State.MessageIds.Hashed = null;
     }
 
-    /// <summary>As <see cref="Fetched"/>, of a whole segment that was taken over into the log.</summary>
+    /// <summary>Like <see cref="Fetched"/>, for a whole segment installed in the log.</summary>
     public void Adopted(Offset from)
     {
         State.Mark();
         Replay(from);
     }
 
-    /// <summary>After something was applied: what parts have sealed goes into files, beside the turn unless that is far behind. They are made again from the log after a crash, until a snapshot counts on them.</summary>
+    /// <summary>
+    /// Queues newly sealed entries for writing. They are written in the background unless the backlog is too large. After a crash they are
+    /// rebuilt from the log, until a snapshot depends on them.
+    /// </summary>
     public void KeepPending()
     {
         if (!State.HasUnwritten)
@@ -154,7 +165,7 @@ internal sealed class PartitionFold
         }
     }
 
-    /// <summary>False without room: then no snapshot is written either.</summary>
+    /// <summary>Writes the pending files. Returns false if the disk is full, in which case no snapshot may be written.</summary>
     private bool TryWritePending()
     {
         KeepTaken();
@@ -183,8 +194,11 @@ internal sealed class PartitionFold
         }
     }
 
-    /// <summary>Writes a snapshot at the end of the log, unless there is one; a large one beside the turn. A failed one costs time, not data.</summary>
-    /// <param name="committed">The high watermark; here and below.</param>
+    /// <summary>
+    /// Writes a snapshot at the log end unless one exists. Large snapshots are written in the background. A failure costs replay time but
+    /// loses no data.
+    /// </summary>
+    /// <param name="committed">The high watermark.</param>
     public void Save(Offset committed)
     {
         if (savedAt == partitionLog.EndOffset || !TryWritePending())
@@ -210,8 +224,9 @@ internal sealed class PartitionFold
     }
 
     /// <summary>
-    /// After a new segment has begun, or when there are many state records since the last snapshot: as <see cref="Save"/>, but written beside the turns. Flush mode interval or none: a snapshot costs the flush that
-    /// it needs. Many message ids in memory put it off until they are sealed, by one segment at most: else they would be written twice.
+    /// Like <see cref="Save"/>, but in the background, and only after a segment roll or many state records. In flush modes interval and
+    /// none, this costs an extra fsync. If many message ids are in memory, waits up to one segment for them to be sealed, so that they are
+    /// not written twice.
     /// </summary>
     public void SaveWhenDue(Offset committed)
     {
@@ -229,7 +244,7 @@ internal sealed class PartitionFold
         }
     }
 
-    /// <summary>After retention: the large snapshot that would have let it remove more, for the next round.</summary>
+    /// <summary>Writes the large snapshot that retention deferred, so that its next pass can delete more.</summary>
     public void SaveForNextRound(Offset committed)
     {
         if (isSaveDue)
@@ -240,15 +255,16 @@ internal sealed class PartitionFold
     }
 
     /// <summary>
-    /// Records are removed only where a durable snapshot stands for them: else a restart, which folds what is left, would have forgotten what only the removed
-    /// records said, the producers among them. A snapshot above the high watermark does not count, because a truncation may take it back, and the high watermark is noted
-    /// first: a leader that knows less of it after a restart would have no committed snapshot to give to a replica that begins anew.
+    /// Returns the offset below which records may be deleted. A durable snapshot must cover them, or a restart would lose their state, such
+    /// as producer state. Snapshots above the high watermark do not count, because truncation may remove them. The high watermark is
+    /// persisted first, so that a restarted leader still has a committed snapshot for rebuilding replicas.
     /// </summary>
     public Offset EndOfWhatMayGo(Offset committed)
     {
         if (committed == partitionLog.EndOffset)
         {
-            // Nothing may be written here for long: what waits for the next roll would stay. Retention waits for what is written beside, so a large one comes after it.
+            // An idle partition may not roll for a long time, so take a snapshot now. Defer a large one, because retention waits for
+            // background writes.
             isSaveDue = Volatile.Read(ref savedBytes) > MaxBytesInTurn;
             if (!isSaveDue)
             {
@@ -260,7 +276,7 @@ internal sealed class PartitionFold
         return partitionLog.NewestStateUpTo(partitionLog.CommittedEnd);
     }
 
-    /// <summary>A log that began at its leader's log start has come as far as the snapshot that came with it: from here on the fold is complete.</summary>
+    /// <summary>Applies the leader's snapshot once a rebuilt log reaches its offset. The state is then complete.</summary>
     public void TakeIncoming(Offset committed)
     {
         if (incomingAt.IsNone || partitionLog.EndOffset < incomingAt)
@@ -276,7 +292,7 @@ internal sealed class PartitionFold
         incomingAt = Offset.None;
     }
 
-    /// <summary>The leader's snapshot goes when one of our own, that no truncation takes back, says what it said.</summary>
+    /// <summary>Deletes the leader's snapshot once a committed local snapshot supersedes it.</summary>
     public void DropIncoming(Offset committed)
     {
         if (!keptIncomingAt.IsNone && partitionLog.NewestStateUpTo(committed) >= keptIncomingAt)
@@ -287,8 +303,8 @@ internal sealed class PartitionFold
     }
 
     /// <summary>
-    /// A snapshot for a follower that cannot read the log from its start: the one asked for, or the newest that is committed. Made now when there is none; then the answer is
-    /// "not available", and the next one has it.
+    /// Returns the requested or newest committed snapshot, for a follower that cannot replay the whole log. If there is none, creates one
+    /// and returns OffsetNotAvailable so that the follower retries.
     /// </summary>
     public Result<LeaderSnapshot> ForFollower(Offset wanted, Offset committed)
     {
@@ -300,7 +316,7 @@ internal sealed class PartitionFold
 
         if (!isThere)
         {
-            Save(committed); // committed soon: it is asked for again
+            Save(committed); // will be committed soon; the follower retries
         }
 
         return new Error(ErrorCode.OffsetNotAvailable, $"partition {partition} has no committed snapshot at {wanted}; retry");
@@ -314,10 +330,10 @@ internal sealed class PartitionFold
         partitionLog.WriteStateBeside(
             () =>
             {
-                files.WriteTaken(); // what the snapshot counts on; without room there is none
+                files.WriteTaken(); // the snapshot depends on these files; a full disk aborts it
                 buffer = buffer is { Capacity: <= MaxKeptBytes } kept ? kept : new ArrayBufferWriter<byte>();
                 buffer.ResetWrittenCount();
-                return Write(snapshot, buffer); // stored before this thread writes another one
+                return Write(snapshot, buffer); // stored before this thread reuses the buffer
             },
             committed);
         Saved();
@@ -337,7 +353,7 @@ internal sealed class PartitionFold
         return written;
     }
 
-    /// <summary>Folds the log from <paramref name="from"/> on. A damaged range is passed over: its reads are refused anyway.</summary>
+    /// <summary>Replays the log from <paramref name="from"/>. Skips corrupt ranges, which cannot be read anyway.</summary>
     private void Replay(Offset from)
     {
         while (from < partitionLog.EndOffset)
@@ -381,7 +397,7 @@ internal sealed class PartitionFold
         }
     }
 
-    /// <summary>The end of the known damaged range that begins at or holds the offset; the offset itself when there is none.</summary>
+    /// <summary>Returns the end of the known corrupt range that contains the offset, or the offset itself if there is none.</summary>
     private Offset EndOfDamage(Offset offset)
     {
         foreach (CorruptRange range in partitionLog.CorruptRanges)

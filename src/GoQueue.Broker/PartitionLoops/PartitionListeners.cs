@@ -5,8 +5,7 @@ using GoQueue.Core.Scheduling;
 namespace GoQueue.Broker.PartitionLoops;
 
 /// <summary>
-/// Whom a partition tells what happens: readers that wait at its end for the high watermark to pass them, and the sessions of followers. Costs the writer two volatile reads
-/// when nobody waits.
+/// Notifies long-polling readers and follower sessions of partition changes. With no listeners, the writer pays two volatile reads.
 /// </summary>
 internal sealed class PartitionListeners
 {
@@ -32,7 +31,7 @@ internal sealed class PartitionListeners
         }
     }
 
-    /// <summary>Followers fetch and flush while this node flushes.</summary>
+    /// <summary>Notifies follower sessions of an append, so that followers fetch and fsync in parallel with the leader's fsync.</summary>
     public void Appended()
     {
         foreach (IReplicaWatcher watcher in watchers)
@@ -41,7 +40,9 @@ internal sealed class PartitionListeners
         }
     }
 
-    /// <summary>The high watermark, the start or the promise moved, and everybody can see it already.</summary>
+    /// <summary>
+    /// Notifies listeners that the high watermark, log start or promised start advanced. Call after publishing the new status.
+    /// </summary>
     public void Moved(Offset readableEnd, Offset stableEnd)
     {
         Interlocked.MemoryBarrier();
@@ -52,8 +53,8 @@ internal sealed class PartitionListeners
         }
     }
 
-    /// <summary>This node leads no longer: readers and followers look elsewhere.</summary>
-    /// <param name="forGood">The partition stops: nobody waits here any more.</param>
+    /// <summary>Notifies readers and followers that this node is no longer the leader.</summary>
+    /// <param name="forGood">True if the partition is stopping, so that later waits return immediately.</param>
     public void LeadershipEnded(bool forGood = false)
     {
         WakeAll(forGood);
@@ -85,7 +86,7 @@ internal sealed class PartitionListeners
         }
     }
 
-    /// <summary>Wakes everybody who waits now, to look again.</summary>
+    /// <summary>Wakes all current waiters so that they recheck.</summary>
     public void WakeAll(bool forGood = false)
     {
         lock (gate)
@@ -102,13 +103,17 @@ internal sealed class PartitionListeners
     }
 
     /// <summary>
-    /// Returns when the watermark may have passed <paramref name="position"/>, the time is over, the partition stops or the token is cancelled; the caller looks again.
+    /// Waits until the watermark may have passed <paramref name="position"/>. Also returns on timeout, cancellation or partition stop, so
+    /// the caller must recheck.
     /// </summary>
-    /// <param name="isStable">The last stable offset is to pass it, not only the high watermark; <paramref name="current"/> tells the same.</param>
+    /// <param name="isStable">
+    /// Whether to wait for the last stable offset instead of the high watermark. <paramref name="current"/> must return the matching
+    /// offset.
+    /// </param>
     /// <remarks>
-    /// No lost wake-up: the waiter is registered before <paramref name="current"/> is read again; the writer publishes the watermark
-    /// before it looks for waiters. One of the two sees the other.
-    /// Ends without an exception, however it ends: a poll listens to many partitions and gives up all but one, thousands of times a second.
+    /// No wake-up is lost: the waiter registers before it rereads <paramref name="current"/>, and the writer publishes the watermark before
+    /// it checks for waiters.
+    /// Never throws, because polls cancel all but one of their waits thousands of times a second.
     /// </remarks>
     public async ValueTask WaitAsync(Offset position, bool isStable, Func<Offset> current, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
     {

@@ -2,23 +2,23 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.PartitionLoops;
 
-/// <summary>What is known about damage of the stored bytes: found at the opening, by a read since, or by a write.</summary>
+/// <summary>Corruption detected during open, a read or a write.</summary>
 internal sealed partial class PartitionLoop
 {
     private volatile bool mustReopen;
 
-    /// <summary>This replica does not hold everything it should, and there are others. Any thread.</summary>
+    /// <summary>Whether this replica is corrupt and the partition has other replicas. Thread-safe.</summary>
     public bool IsDamaged => !DamagedAt.IsNone && Status.View.Replicas.Count > 1;
 
     /// <summary>
-    /// The log stopped because the file that it writes was cut short under it, or because the node ran out of memory or handles in the middle of a turn: what of it is there is not known before it is opened again, which finds out
-    /// (<see cref="PartitionTable.LookAfterDirectories"/>). Any thread.
+    /// Whether the log must be reopened to recover its contents (<see cref="PartitionTable.LookAfterDirectories"/>). Set when its active
+    /// file was truncated externally, or when memory or file handles ran out during a turn. Thread-safe.
     /// </summary>
     public bool MustReopen => HasFailed && mustReopen;
 
-    /// <summary>The leader is to be told again where this replica stands: it does not know of the damage.</summary>
+    /// <summary>Whether this follower must resend its position because the leader does not know about the corruption.</summary>
     public bool MustReportDamage => IsDamaged && Cell.IsDamageUnreported;
 
-    /// <summary>The first damaged offset of what is kept; none when none is known.</summary>
+    /// <summary>The first corrupt offset in the retained log; None if none is known.</summary>
     public Offset DamagedAt => partitionLog.DamagedAt;
 }

@@ -6,10 +6,13 @@ using GoQueue.Storage.Directories;
 
 namespace GoQueue.Broker.PartitionLoops;
 
-/// <summary>Messages that are to be gone before their time: the start of the partition moves as by retention (ADR 0017).</summary>
+/// <summary>Explicit message deletion, which advances the log start offset as retention does (ADR 0017).</summary>
 internal sealed partial class PartitionLoop
 {
-    /// <summary>As of <see cref="MessageDeletion"/>. Answers when every replica in sync has promised the new start, so that no other leader tells an earlier one.</summary>
+    /// <summary>
+    /// Handles a <see cref="MessageDeletion"/> request. Responds once every in-sync replica has promised the new start, so that no future
+    /// leader reports an earlier one.
+    /// </summary>
     public async ValueTask<OperationReply> DeleteMessagesAsync(ReadOnlyMemory<byte> body, TimeSpan atMost, CancellationToken cancellationToken)
     {
         if (MessageDeletion.ReadOffset(body.Span) is not { } before)
@@ -44,7 +47,7 @@ internal sealed partial class PartitionLoop
 
             if (Status.LogStart >= start)
             {
-                await MaintainAsync(); // this replica gives the room back now, the others in their next round
+                await MaintainAsync(); // free local disk space now; followers do so in their next maintenance pass
                 return MessageDeletion.Reply(Status.LogStart);
             }
 
@@ -60,7 +63,7 @@ internal sealed partial class PartitionLoop
         }
     }
 
-    /// <summary>Inside a turn.</summary>
+    /// <summary>Validates and promises the new log start. Runs on the partition loop.</summary>
     private Result<Offset> PromiseBefore(Offset before, LeaderEpoch epoch)
     {
         if (HasEnded)
@@ -98,7 +101,9 @@ internal sealed partial class PartitionLoop
         }
     }
 
-    /// <summary>Hears of each move of the start. No move is missed by who takes <see cref="Next"/> before looking.</summary>
+    /// <summary>
+    /// Signals changes of the log start offset. Read <see cref="Next"/> before checking the offset, so that no change is missed.
+    /// </summary>
     private sealed class StartWatch : IReplicaWatcher, IDisposable
     {
         private readonly PartitionListeners listeners;
@@ -114,7 +119,7 @@ internal sealed partial class PartitionLoop
 
         public void Appended()
         {
-            // The start does not move by that.
+            // An append does not change the log start offset.
         }
 
         public void HighWatermarkMoved() => Interlocked.Exchange(ref next, Fresh()).TrySetResult();

@@ -7,10 +7,10 @@ using GoQueue.Partitions.Lanes;
 
 namespace GoQueue.Broker.PartitionLoops;
 
-/// <summary>What features above the log see of a partition that is led here.</summary>
+/// <summary>Implements <c>ILeaderPartition</c> for the features built on the log.</summary>
 internal sealed partial class PartitionLoop : ILeaderPartition
 {
-    private long endOfMessages; // as a leader: what lies behind it are state records
+    private long endOfMessages; // on the leader, only state records follow this offset
 
     public LeaderEpoch LeadingEpoch => Status.LeadingEpoch;
 
@@ -22,7 +22,7 @@ internal sealed partial class PartitionLoop : ILeaderPartition
 
     public Offset LogEnd => Status.LogEnd;
 
-    /// <summary>Some consumer group has a place here. Any thread; may be a moment old.</summary>
+    /// <summary>Whether any consumer group has an offset here. Thread-safe; may be slightly stale.</summary>
     public bool HasGroups => fold.State.Cursors.Count > 0;
 
     public LanePart Lanes => fold.State.Lanes;
@@ -49,7 +49,7 @@ internal sealed partial class PartitionLoop : ILeaderPartition
     public ValueTask WaitForCommitAsync(Offset position, TimeSpan timeout, CancellationToken cancellationToken) =>
         Reader.WaitForCommitAsync(position, timeout, cancellationToken);
 
-    /// <summary>Sleeps on when only state records came: with each acknowledgement every waiting poll would look for messages.</summary>
+    /// <summary>Waits for messages, ignoring state records. Otherwise every acknowledgement would wake all waiting polls.</summary>
     public async ValueTask WaitForMessagesAsync(Offset position, TimeSpan timeout, CancellationToken cancellationToken)
     {
         long started = time.GetTimestamp();
@@ -66,7 +66,7 @@ internal sealed partial class PartitionLoop : ILeaderPartition
         }
     }
 
-    /// <summary>Before the batch can be committed, so that nobody who waits for it sleeps on.</summary>
+    /// <summary>Records the end of the latest data batch. Call before the batch can commit, so that no waiter misses it.</summary>
     private void NoteMessages(in RecordBatchHeader appended)
     {
         if (!appended.IsControl)

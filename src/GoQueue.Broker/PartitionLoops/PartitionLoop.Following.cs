@@ -7,10 +7,13 @@ using GoQueue.Storage.Directories;
 
 namespace GoQueue.Broker.PartitionLoops;
 
-/// <summary>Following, inside turns: a leader's answers are appended, folded and flushed, or cut the log (E4, E8). Snapshots for followers that begin anew.</summary>
+/// <summary>
+/// The follower role on the partition loop: appends, applies and flushes fetched data, or truncates the log (E4, E8). Also serves snapshots
+/// to rebuilding followers.
+/// </summary>
 internal sealed partial class PartitionLoop
 {
-    private bool hasFetched; // something was appended in this turn that a leader sent
+    private bool hasFetched; // this turn appended replicated data
 
     private void ApplyFetched(in FetchAnswer answer, FetchedRun? run)
     {
@@ -81,7 +84,7 @@ internal sealed partial class PartitionLoop
         metrics.Replicated(run.Slice.Length);
     }
 
-    /// <summary>Said once each: what retries must not fill what is left of the disk with log lines.</summary>
+    /// <summary>Logs a full disk once per occurrence, so that retries do not fill the remaining space with log lines.</summary>
     private void HasNoRoom(DiskFullException full)
     {
         if (!diskWasFull)
@@ -100,7 +103,9 @@ internal sealed partial class PartitionLoop
         }
     }
 
-    /// <summary>One flush for everything that this turn appended, and the promise that is due; then the next position goes to the leader.</summary>
+    /// <summary>
+    /// Flushes this turn's replicated data with one fsync, persists any due promised start, and reports the new position to the leader.
+    /// </summary>
     private void FlushFetched()
     {
         if (HasEnded)
@@ -124,7 +129,7 @@ internal sealed partial class PartitionLoop
         }
     }
 
-    /// <summary>See <see cref="PartitionFold.ForFollower"/>. Codes: NotLeader, OffsetNotAvailable, StorageFailure.</summary>
+    /// <summary>See <see cref="PartitionFold.ForFollower"/>. Errors: NotLeader, OffsetNotAvailable, StorageFailure.</summary>
     public async Task<Result<LeaderSnapshot>> StateForFollowerAsync(LeaderEpoch epoch, Offset wanted)
     {
         Result<LeaderSnapshot> answer = new Error(ErrorCode.StorageFailure, $"partition {Partition} failed");
@@ -137,12 +142,14 @@ internal sealed partial class PartitionLoop
             }
 
             answer = fold.ForFollower(wanted, Status.HighWatermark);
-            ScheduleWorkBeside(); // a large snapshot is on its way
+            ScheduleWorkBeside(); // a large snapshot may be waiting to be written
         });
         return answer;
     }
 
-    /// <summary>A cut notes what it does before it begins. Without room for that the log stays as it is and the leader is asked again, until it answers with a cut and there is room.</summary>
+    /// <summary>
+    /// Truncates the log, which first writes an intent record. If the disk is full, leaves the log unchanged and fetches again later.
+    /// </summary>
     private void TruncateIfThereIsRoom(in FollowerStep step)
     {
         try
@@ -158,7 +165,7 @@ internal sealed partial class PartitionLoop
         }
     }
 
-    /// <summary>E8: log, epochs, snapshots and the fold go back together.</summary>
+    /// <summary>Truncates the log, leader epochs, snapshots and state together (E8).</summary>
     private void Truncate(in FollowerStep step)
     {
         Offset before = partitionLog.EndOffset;

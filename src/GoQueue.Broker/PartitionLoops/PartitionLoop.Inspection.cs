@@ -5,26 +5,28 @@ using GoQueue.Storage;
 
 namespace GoQueue.Broker.PartitionLoops;
 
-/// <summary>What the simulator looks at between turns. Nothing of the product asks for it.</summary>
+/// <summary>Accessors that let the simulator inspect the partition between turns.</summary>
 internal sealed partial class PartitionLoop
 {
     public PartitionReplica Replica => Cell.Replica;
 
     public PartitionState State => fold.State;
 
-    /// <summary>Everything below is on this node's device, whatever the protocol makes of it.</summary>
+    /// <summary>All records below this offset are fsynced locally, regardless of replication state.</summary>
     public Offset FlushedOffset => partitionLog.FlushedOffset;
 
     public Offset EndOffset => partitionLog.EndOffset;
 
-    /// <summary>False while the log has not come as far as the leader's snapshot that it began with: what was retired before it is not folded in yet.</summary>
+    /// <summary>
+    /// False until a rebuilt log reaches the leader's snapshot. Until then, the state lacks the effects of deleted records.
+    /// </summary>
     public bool HasWholeState => fold.IsWhole;
 
     public bool HasFailed => failed;
 
-    /// <summary>Nothing can be read any more.</summary>
+    /// <summary>Whether the partition has failed or is closed, so that it serves no reads.</summary>
     public bool HasEnded => failed || closed;
 
-    /// <summary>What is stored, whatever the protocol makes of it.</summary>
+    /// <summary>Reads stored records regardless of replication state.</summary>
     public LogRead ReadStored(Offset from, Offset upTo) => partitionLog.Read(from, upTo, 1 << 20);
 }

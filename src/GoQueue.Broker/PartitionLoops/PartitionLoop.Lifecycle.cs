@@ -18,8 +18,8 @@ internal sealed partial class PartitionLoop
     private volatile bool closed;
 
     /// <summary>
-    /// Opens the log (recovering it) and restores the fold from its newest snapshot and the log above it. It neither leads nor follows before a view says so.
-    /// Blocks on the disk; run it on a thread that may.
+    /// Opens and recovers the log, then restores the state from the newest snapshot and the records after it. The replica has no role until
+    /// a view is applied. Performs blocking disk I/O.
     /// </summary>
     public static PartitionLoop Open(TopicPartition partition, NodeId self, ILogDirectory directory, PartitionLoopOptions options, BrokerEnvironment environment, BrokerReplication replication)
     {
@@ -47,8 +47,8 @@ internal sealed partial class PartitionLoop
         }
     }
 
-    /// <summary>Answers what is waiting, saves the fold, closes the log with its clean-shutdown marker. Idempotent.</summary>
-    /// <param name="hurry">Cancelled: what was written is flushed, and nothing else is done for the next start, which takes longer then.</param>
+    /// <summary>Completes pending requests, snapshots the state and closes the log with a clean-shutdown marker. Idempotent.</summary>
+    /// <param name="hurry">If cancelled, only flushes the log, which makes the next start slower.</param>
     public async Task CloseAsync(CancellationToken hurry = default)
     {
         await Upkeep.StopAsync();
@@ -57,10 +57,8 @@ internal sealed partial class PartitionLoop
         await door.PostAsync(() => CloseInTurn(hurry));
     }
 
-    /// <summary>
-    /// Enforces retention and forgets idle producers, inside a turn. Completes when done; a failure stops the partition as any other would.
-    /// </summary>
-    /// <param name="on">Gives the turn if the partition is idle; null: whoever gives them all.</param>
+    /// <summary>Applies retention and expires idle producers on the partition loop. A failure stops the partition.</summary>
+    /// <param name="on">Scheduler to use if the partition is idle. Null uses the partition's scheduler.</param>
     public Task MaintainAsync(ITurnScheduler? on = null)
     {
         return door.PostAsync(() =>
@@ -78,7 +76,7 @@ internal sealed partial class PartitionLoop
                 }
                 catch (DiskFullException full)
                 {
-                    Log.DiskFull(log, full, Partition); // nothing is broken by it: the next round tries again
+                    Log.DiskFull(log, full, Partition); // harmless; the next pass retries
                 }
             }
         }, on);
@@ -99,7 +97,7 @@ internal sealed partial class PartitionLoop
     private void Maintain()
     {
         UnixMillis now = UnixMillis.From(time);
-        partitionLog.CheckLength(); // as every write does; here for partitions that get none
+        partitionLog.CheckLength(); // writes also check this, but an idle partition has none
         fold.DropIncoming(Status.HighWatermark);
         Retire(now);
         MarkProducers(now);
@@ -124,7 +122,7 @@ internal sealed partial class PartitionLoop
         ScheduleWorkBeside();
     }
 
-    /// <summary>Idle producers are forgotten when the log says so, here and on every other replica.</summary>
+    /// <summary>Appends the record that expires idle producers on all replicas.</summary>
     private void MarkProducers(UnixMillis now)
     {
         if (Status.Role != ReplicaRole.Leader || fold.State.ProducerMarkDue(now, options.ProducerIdle) is not { } mark)
@@ -152,7 +150,7 @@ internal sealed partial class PartitionLoop
         {
             if (!failed)
             {
-                // Batches that came through the door before it closed are in this turn: write them, then close over them.
+                // This turn holds batches that were queued before the close. Write them first.
                 RunPublishes();
                 partitionLog.Flush();
                 if (!hurry.IsCancellationRequested)

@@ -6,17 +6,17 @@ using GoQueue.Storage.Directories;
 namespace GoQueue.Broker.PartitionLoops;
 
 /// <summary>
-/// Where the partition begins (ADR 0017), inside turns: a leader finds by retention where it may begin and promises that, followers promise it after it, and what is before the
-/// start that the leader then tells is deleted by each replica in its own time.
+/// Advances the log start offset on the partition loop (ADR 0017). The leader computes a start from retention and promises it, and the
+/// followers then promise it too. Once the leader announces the new start, each replica deletes older data independently.
 /// </summary>
 internal sealed partial class PartitionLoop
 {
-    private bool promiseHasNoRoom; // owned by the turn: not tried again before the next round of maintenance
+    private bool promiseHasNoRoom; // disk was full; retried by the next maintenance pass; loop only
 
-    /// <summary>The first offset that is still here: at or before the start of the partition.</summary>
+    /// <summary>The first offset still on disk, at or before the log start offset.</summary>
     public Offset FirstKept => partitionLog.StartOffset;
 
-    /// <summary>The round of maintenance: promises, and deletes what is before the start.</summary>
+    /// <summary>Applies retention: promises a new start and deletes segments below the log start offset.</summary>
     private void Retire(UnixMillis now)
     {
         TopicSettings topic = options.Topic;
@@ -29,7 +29,7 @@ internal sealed partial class PartitionLoop
         }
         else if (KeepPromise())
         {
-            replication.Positioned(this); // there was no room before
+            replication.Positioned(this); // the promise had been blocked by a full disk
         }
 
         if (Status.Role != ReplicaRole.None && partitionLog.HasSegmentsBelow(Status.LogStart))
@@ -42,10 +42,13 @@ internal sealed partial class PartitionLoop
             }
         }
 
-        partitionLog.NoteStart(Status.PromisedStart, Status.LogStart); // a leader that knows both to be the same may tell the start at once after a restart
+        // if both are equal, a restarted leader can report the start immediately
+        partitionLog.NoteStart(Status.PromisedStart, Status.LogStart);
     }
 
-    /// <summary>A follower promises what its leader has promised, once it knows it to be committed. True when the leader is to be told.</summary>
+    /// <summary>
+    /// On a follower, persists the leader's promised start once it is known to be committed. Returns true if the leader must be notified.
+    /// </summary>
     private bool KeepPromise()
     {
         Offset due = Status.DuePromise;
@@ -67,7 +70,7 @@ internal sealed partial class PartitionLoop
         }
     }
 
-    /// <summary>Durable before it counts or is shown to anybody.</summary>
+    /// <summary>Persists a promised start before it takes effect or is reported.</summary>
     private void Promise(Offset start)
     {
         if (start <= Status.PromisedStart)

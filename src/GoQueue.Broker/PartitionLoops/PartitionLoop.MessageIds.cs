@@ -9,16 +9,18 @@ using GoQueue.Storage.Pending;
 
 namespace GoQueue.Broker.PartitionLoops;
 
-/// <summary>Repeats of messages, recognised by their ids: judged in the turn that appends, against everything that is in the log or before them in their group.</summary>
+/// <summary>
+/// Deduplication by message id. The appending turn checks each message against the log and the earlier batches of its group commit.
+/// </summary>
 internal sealed partial class PartitionLoop
 {
-    /// <summary>Of so many ids the filters are asked at once.</summary>
+    /// <summary>The number of ids per batched filter lookup.</summary>
     private const int FilteredAtOnce = 256;
 
-    private readonly List<RepeatedMessage> repeats = []; // of the batch that is judged
+    private readonly List<RepeatedMessage> repeats = []; // duplicates in the batch being checked
     private readonly RecordBatchRewriter withoutRepeats = new();
 
-    /// <summary>Ids that are remembered for a topic without a window, or whose window is over, are forgotten by a record, here and on every other replica.</summary>
+    /// <summary>Appends a record that expires message ids on all replicas, if the deduplication window has passed or is disabled.</summary>
     private void ForgetIds(UnixMillis now)
     {
         if (Status.Role == ReplicaRole.Leader && fold.State.MessageIds.MarkAtRest(now, Topic.DeduplicationWindowMillis) is { } mark)
@@ -27,7 +29,7 @@ internal sealed partial class PartitionLoop
         }
     }
 
-    /// <summary>Before a group that begins with this batch.</summary>
+    /// <summary>Appends a deduplication mark, if one is due, before the group that starts with this batch.</summary>
     private void MarkIds(PublishOperation next)
     {
         if (IsIdMarkDue(next))
@@ -36,15 +38,15 @@ internal sealed partial class PartitionLoop
         }
     }
 
-    /// <summary>The batch is to be judged by a window, or in a bucket of time, that has not begun in the log.</summary>
+    /// <summary>Returns whether the batch needs a window or time bucket that is not yet recorded in the log.</summary>
     private bool IsIdMarkDue(PublishOperation next) => IsToBeJudged(next) && fold.State.MessageIds.IsMarkDue(UnixMillis.From(time), Topic.DeduplicationWindowMillis);
 
     private bool IsToBeJudged(PublishOperation operation) =>
         operation.Ids is { HasAny: true } && Topic.DeduplicationWindowMillis > 0 && MessageIdPart.IsJudged(new RecordBatchHeader(operation.Batch.Span));
 
     /// <summary>
-    /// Leaves the repeats out of a batch that is about to be appended, and remembers the ids of the others. False when nothing is to be written: then it waits for its first attempt, or is answered. A batch
-    /// of an idempotent producer is written without messages too, because its sequence has to go on.
+    /// Removes duplicates from a batch and records the remaining ids. Returns false if nothing is to be written; the publish is then
+    /// completed or waits for the original to commit. An idempotent producer's batch is written even if empty, to advance its sequence.
     /// </summary>
     private bool TakeIds(PublishOperation operation, Offset end)
     {
@@ -101,7 +103,7 @@ internal sealed partial class PartitionLoop
         return LeaveOutRepeats(operation, hashes.Length);
     }
 
-    /// <summary>As <see cref="TakeIds"/>, once it is known which messages are repeats.</summary>
+    /// <summary>The part of <see cref="TakeIds"/> that runs once the duplicates are known.</summary>
     private bool LeaveOutRepeats(PublishOperation operation, int count)
     {
         if (repeats.Count == 0)
@@ -123,8 +125,8 @@ internal sealed partial class PartitionLoop
     }
 
     /// <summary>
-    /// The keys of the messages are elsewhere by now. If all were stored here before, they are answered like the first time; the refusal names those that were. A producer that counts its messages for each
-    /// partition has to send them again there.
+    /// Handles a batch whose keys have moved to another partition. If all its messages are duplicates, returns the original result.
+    /// Otherwise rejects it and lists the duplicates. A producer with per-partition sequences must always resend to the new partition.
     /// </summary>
     private void RefuseUnlessRepeated(PublishOperation operation, Error misplaced)
     {
@@ -140,8 +142,8 @@ internal sealed partial class PartitionLoop
         operation.Complete(new PublishReceipt(misplaced, Offset.None, UnixMillis.None, 0, Flushed: false) { Repeats = stored });
     }
 
-    /// <summary>Of the batch that was judged last; null when it had none.</summary>
-    /// <param name="stored">Where it begins, and its time: that of a message which the same batch repeats.</param>
+    /// <summary>Returns the duplicates of the last checked batch, or null if it had none.</summary>
+    /// <param name="stored">The batch's base offset. Duplicates within the batch get the batch's timestamp.</param>
     private RepeatedMessage[]? TakeRepeats(Offset stored, UnixMillis timestamp)
     {
         for (int i = 0; i < repeats.Count; i++)
@@ -152,7 +154,9 @@ internal sealed partial class PartitionLoop
         return repeats.Count == 0 ? null : [.. repeats];
     }
 
-    /// <summary>Of a batch that an idempotent producer sent again: its first attempt left out the messages whose ids lie before it.</summary>
+    /// <summary>
+    /// For a retried idempotent batch, finds the messages that the original omitted because their ids were stored earlier.
+    /// </summary>
     private RepeatedMessage[]? RepeatsOf(PublishOperation operation, Offset stored)
     {
         repeats.Clear();
@@ -177,7 +181,7 @@ internal sealed partial class PartitionLoop
         return repeats.Count == 0 ? null : [.. repeats];
     }
 
-    /// <summary>Rules out nearly every new id before one of them is looked for.</summary>
+    /// <summary>Checks the files' filters, which rule out nearly all new ids without a lookup.</summary>
     private void AskFilters(PendingFiles files, ReadOnlySpan<IdHash> ids, Span<bool> isPerhapsThere)
     {
         Span<long> keys = stackalloc long[FilteredAtOnce];
@@ -194,7 +198,7 @@ internal sealed partial class PartitionLoop
         catch (DamagedPendingException damage)
         {
             PendingIsDamaged(damage);
-            isPerhapsThere.Fill(true); // the other files may have some of them
+            isPerhapsThere.Fill(true); // the intact files may contain some of the ids
         }
     }
 
@@ -211,7 +215,7 @@ internal sealed partial class PartitionLoop
         }
         catch (DamagedPendingException damage)
         {
-            PendingIsDamaged(damage); // others hold it: one of them leads soon. Without others what the file held is not recognised any more
+            PendingIsDamaged(damage); // An intact replica will soon take over. Without one, duplicates of this file's ids go undetected.
             return null;
         }
     }

@@ -12,23 +12,27 @@ using GoQueue.Storage.Directories;
 
 namespace GoQueue.Broker.PartitionLoops;
 
-/// <summary>Publishing: the door, and the group commit inside a turn.</summary>
+/// <summary>Publishing: admission to the queue, and group commit on the partition loop.</summary>
 internal sealed partial class PartitionLoop
 {
-    /// <summary>The batches of the group being written, repeats included, and the buffers of those that are new.</summary>
+    /// <summary>The operations of the current group commit, including duplicates, and the buffers of the new batches.</summary>
     private readonly List<PublishOperation> ordered = [];
     private readonly List<SharedBuffer> group = [];
-    private volatile bool diskWasFull; // as leader or follower; a follower tells its leader
-    private string? tooFewReplicas; // R10, for the group that is being written; null when there are enough
+    private volatile bool diskWasFull; // in either role; a follower reports it to the leader
+    private string? tooFewReplicas; // R10 error for the current group; null if there are enough replicas
 
-    /// <summary>Takes over one reference of the batch. Answers at once when it refuses: then nothing was done.</summary>
-    /// <param name="registeredIn">The leadership in which its transaction was registered with the coordinator; null for a batch outside of transactions.</param>
-    /// <param name="since">As of <see cref="PublishRequest"/>.</param>
-    /// <param name="knownPartitions">The same.</param>
+    /// <summary>
+    /// Validates and queues a batch, taking ownership of one reference. A batch rejected here fails immediately and has no effect.
+    /// </summary>
+    /// <param name="registeredIn">
+    /// The leader epoch in which the transaction was registered with the coordinator; null for a non-transactional batch.
+    /// </param>
+    /// <param name="since">See <see cref="PublishRequest"/>.</param>
+    /// <param name="knownPartitions">Partition count the sender used to route the batch; 0 skips the check.</param>
     public ValueTask<PublishReceipt> Publish(SharedBuffer batch, Acks acks, LeaderEpoch? registeredIn = null, short since = -1, int knownPartitions = 0)
     {
         Error? bad = ValidateAndConvert(ref batch, registeredIn is null ? RecordBatchKinds.Data : RecordBatchKinds.Transactional, out BatchIds? ids) ?? (options.Memory.HasRoom() ? (Error?)null : MemoryBudget.Refusal)
-            ?? (acks == Acks.None ? WhyMisplaced(knownPartitions) : null); // others are told in their turn
+            ?? (acks == Acks.None ? WhyMisplaced(knownPartitions) : null); // other acks levels are checked on the partition loop
         if (bad is { } error)
         {
             batch.Release();
@@ -47,14 +51,14 @@ internal sealed partial class PartitionLoop
     }
 
     /// <summary>
-    /// Appends state records that this leader has decided, and answers when they are committed. Takes over one reference of the batch. Refused when another leadership
-    /// has begun since, this node's next one included: what they were decided on may not hold any more.
+    /// Appends state records and completes on commit. Takes ownership of one batch reference. Fails if the leader epoch has changed, even
+    /// if this node leads again, because the records may be based on stale state.
     /// </summary>
     public ValueTask<PublishReceipt> AppendStateAsync(SharedBuffer batch, LeaderEpoch decidedIn) => AppendStateAsync(batch, decidedIn, null);
 
-    /// <summary>As the other, of records that have messages.</summary>
-    /// <param name="ids">Of the messages: repeats are left out, and named in the receipt. Taken over.</param>
-    /// <param name="knownPartitions">As of a <see cref="PublishRequest"/>.</param>
+    /// <summary>Appends state records that contain messages, and completes on commit.</summary>
+    /// <param name="ids">The message ids; ownership is transferred. Duplicates are omitted and listed in the receipt.</param>
+    /// <param name="knownPartitions">See <see cref="PublishRequest"/>.</param>
     public ValueTask<PublishReceipt> AppendStateAsync(SharedBuffer batch, LeaderEpoch decidedIn, BatchIds? ids, int knownPartitions = 0)
     {
         PublishOperation operation = PublishOperation.Rent(batch, Acks.All, decidedIn, ids);
@@ -64,7 +68,7 @@ internal sealed partial class PartitionLoop
         return answer;
     }
 
-    /// <summary>As <see cref="AppendStateAsync(SharedBuffer, LeaderEpoch)"/>, of several that one turn takes.</summary>
+    /// <summary>Like <see cref="AppendStateAsync(SharedBuffer, LeaderEpoch)"/>, for several batches processed in one turn.</summary>
     public ValueTask<PublishReceipt>[] AppendStates(IReadOnlyList<SharedBuffer> batches, LeaderEpoch decidedIn)
     {
         PublishOperation[] operations = [.. batches.Select(batch => PublishOperation.Rent(batch, Acks.All, decidedIn))];
@@ -103,8 +107,8 @@ internal sealed partial class PartitionLoop
     }
 
     /// <summary>
-    /// Everything a later reader relies on is checked here, on the caller's thread: the frame, the CRC, and every record, compressed ones while
-    /// inflating under a cap. A batch that passed once never stops a reader at its offset.
+    /// Validates the framing, the CRC and every record on the caller's thread, decompressing under a size limit. An accepted batch can
+    /// therefore never block a reader.
     /// </summary>
     private Error? Validate(ReadOnlySpan<byte> batch, RecordBatchKinds accepted, out BatchIds? ids)
     {
@@ -124,7 +128,7 @@ internal sealed partial class PartitionLoop
     {
         if (takenNext < taken.Count && (failed || Status.Role != ReplicaRole.Leader))
         {
-            RefuseTaken(); // the leadership ended behind the door, or in this turn; or they came through it in the turn that failed
+            RefuseTaken(); // leadership ended after they were queued, or they arrived during the turn that failed
         }
 
         HoldEarly();
@@ -145,7 +149,7 @@ internal sealed partial class PartitionLoop
         }
     }
 
-    /// <summary>Orders, writes, flushes and answers one group of what was taken.</summary>
+    /// <summary>Sequences, writes, flushes and acknowledges one group of dequeued batches.</summary>
     private void CommitGroup()
     {
         StateMark mark = fold.State.Mark();
@@ -181,7 +185,9 @@ internal sealed partial class PartitionLoop
         FinishGroup();
     }
 
-    /// <summary>Appends batches of this leader's own that nobody waits for, as a group apart. Inside a turn, before its publishes. Takes them over.</summary>
+    /// <summary>
+    /// Appends internal batches as a separate group, with no response. Runs in a turn before its publishes. Takes ownership of the batches.
+    /// </summary>
     private void CommitApart(params IReadOnlyList<SharedBuffer> batches)
     {
         StateMark mark = fold.State.Mark();
@@ -201,7 +207,7 @@ internal sealed partial class PartitionLoop
         }
     }
 
-    /// <summary>The group is in the log: folds what could not run ahead, flushes and answers.</summary>
+    /// <summary>After the append, applies the remaining state changes, flushes and acknowledges.</summary>
     private void FinishGroup()
     {
         foreach (PublishOperation operation in ordered)
@@ -222,8 +228,8 @@ internal sealed partial class PartitionLoop
     }
 
     /// <summary>
-    /// True when the batch is to be written, stamped with its offset. A repeat waits for the first attempt to be committed and gets its
-    /// answer (I1); a refusal is answered here.
+    /// Assigns the batch's offset and returns true if it is to be written. A duplicate waits for the original to commit and gets the
+    /// original's response (I1). A rejected batch is completed here.
     /// </summary>
     private bool Decide(PublishOperation operation, LeaderEpoch epoch, ref Offset end)
     {
@@ -246,7 +252,7 @@ internal sealed partial class PartitionLoop
         switch (decision.Verdict)
         {
             case ProducerVerdict.Accept:
-                if (WhyMisplaced(operation.KnownPartitions) is { } misplaced) // after the look for a repeat: what was stored before stays where it is
+                if (WhyMisplaced(operation.KnownPartitions) is { } misplaced) // after the duplicate check, since stored batches stay here
                 {
                     RefuseUnlessRepeated(operation, misplaced);
                     return false;
@@ -261,7 +267,8 @@ internal sealed partial class PartitionLoop
                 RecordBatchHeader header = new(batch);
                 if (Topic.TimestampType == TimestampType.Append && !header.IsControl)
                 {
-                    RecordBatchHeader.StampAppendTime(batch, UnixMillis.From(time)); // here, because a batch that is refused may be offered to another leader as it came
+                    // Stamp only accepted batches, because a rejected one may be resent unchanged to another leader.
+                    RecordBatchHeader.StampAppendTime(batch, UnixMillis.From(time));
                 }
 
                 RecordBatchHeader.Stamp(batch, end, epoch);
@@ -287,8 +294,8 @@ internal sealed partial class PartitionLoop
     }
 
     /// <summary>
-    /// A leader that was deposed and does not know it remembers less of a producer than the one that took over: its refusal would be final and false (T11). So it is
-    /// given only once the metadata quorum has confirmed this leadership; else the producer is sent to look for the leader, and nothing was written here (ADR 0013).
+    /// Rejects a batch only after the metadata quorum confirms leadership. A stale leader has outdated producer state, so its rejection
+    /// could be both wrong and final (T11). Without confirmation, nothing is written and the producer must look up the leader (ADR 0013).
     /// </summary>
     private void RefuseOnceProved(PublishOperation operation, Error error)
     {
@@ -309,8 +316,8 @@ internal sealed partial class PartitionLoop
     }
 
     /// <summary>
-    /// Writes the group. What a full disk did not take is taken back and refused as if it had never come: a group that crossed into a new
-    /// segment may be written up to there. False when nothing of the group is left to flush and answer.
+    /// Writes the group. If the disk is full, rolls back and rejects the unwritten batches; those before a segment roll may have been
+    /// written. Returns false if nothing remains to flush and acknowledge.
     /// </summary>
     private bool TryAppend(StateMark mark)
     {
@@ -354,7 +361,9 @@ internal sealed partial class PartitionLoop
         ordered.RemoveRange(kept, ordered.Count - kept);
     }
 
-    /// <summary>Flushes as the topic says, moves the high watermark, wakes readers and answers.</summary>
+    /// <summary>
+    /// Flushes according to the topic's flush mode, advances the high watermark, wakes readers and acknowledges publishes.
+    /// </summary>
     private void BecomeDurable()
     {
         if (options.Replica.Has(DeliberateBugs.AckBeforeFlush))
@@ -379,6 +388,6 @@ internal sealed partial class PartitionLoop
         fold.SaveWhenDue(Status.HighWatermark);
     }
 
-    /// <summary>What this replica holds as its topic's flush mode demands.</summary>
+    /// <summary>Returns the end of the data that satisfies the topic's flush mode.</summary>
     private Offset DurableEnd() => Topic.FlushMode == TopicFlushMode.Flush ? Offset.Max(partitionLog.FlushedOffset, Status.DurableEnd) : partitionLog.EndOffset;
 }

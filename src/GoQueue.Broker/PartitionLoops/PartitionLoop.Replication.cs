@@ -4,13 +4,15 @@ using GoQueue.Replication;
 
 namespace GoQueue.Broker.PartitionLoops;
 
-/// <summary>What leader and follower ask of this replica, on the threads of their sessions and fetchers: steps of the cell, and what is to be done after them.</summary>
+/// <summary>
+/// Replication entry points, called on session and fetcher threads. Each updates the replica state and applies the resulting effects.
+/// </summary>
 internal sealed partial class PartitionLoop
 {
     /// <summary>Monotonic time, for the replica.</summary>
     private TimeSpan Now => time.GetElapsedTime(0);
 
-    /// <summary>What a leader tells its followers with every answer. Any thread.</summary>
+    /// <summary>The offsets sent to followers in every fetch response. Thread-safe.</summary>
     public LeaderMarks Marks
     {
         get
@@ -20,20 +22,22 @@ internal sealed partial class PartitionLoop
         }
     }
 
-    /// <summary>A follower asks; any thread.</summary>
+    /// <summary>Handles a follower's fetch position. Thread-safe.</summary>
     public FetchVerdict Fetched(NodeId follower, BrokerEpoch brokerEpoch, in FetchPosition position)
     {
         CarryOut(Cell.Fetched(follower, brokerEpoch, position, partitionLog.StartOffset, Now, out FetchVerdict verdict));
         return verdict;
     }
 
-    /// <summary>Time has to pass for something here. Any thread; whatever makes it true calls <see cref="LookAfter"/> then.</summary>
+    /// <summary>
+    /// Whether the partition needs periodic ticks. Thread-safe. Code that makes this true must then call <see cref="LookAfter"/>.
+    /// </summary>
     public bool MustBeWatched => !closed && (failed || !Cell.IsSettled || ScheduledCount > 0 || viewWithoutRoom is not null || IsDamaged);
 
     /// <summary>Owned by <see cref="WatchedPartitions"/>.</summary>
     public bool IsWatched;
 
-    /// <summary>Time went by; any thread.</summary>
+    /// <summary>Runs time-based replication work. Thread-safe.</summary>
     public void Tick()
     {
         RetryViewWithoutRoom();
@@ -42,13 +46,15 @@ internal sealed partial class PartitionLoop
 
     public void ProposalEnded(InSyncProposal proposal, ProposalOutcome outcome) => CarryOut(Cell.ProposalEnded(proposal, outcome, Now));
 
-    /// <summary>What to ask <paramref name="from"/> next; null when there is nothing to ask now. Any thread.</summary>
+    /// <summary>
+    /// Returns the next position to fetch from <paramref name="from"/>, or null if no fetch is possible now. Thread-safe.
+    /// </summary>
     public FetchPosition? NextFetch(NodeId from) => Cell.NextFetch(from, partitionLog.StartOffset, diskWasFull, IsDamaged);
 
-    /// <summary>The leader's answer. Takes over the run.</summary>
+    /// <summary>Queues the leader's fetch response. Takes ownership of the run.</summary>
     public void Deliver(FetchAnswer answer, FetchedRun? run) => door.Post(() => ApplyFetched(answer, run));
 
-    /// <summary>Does what a step of the cell left to be done, outside its gate.</summary>
+    /// <summary>Applies the effects of a replica state change, outside the replica's lock.</summary>
     private void CarryOut(ReplicaEffects effects)
     {
         if ((effects & ReplicaEffects.HasMoved) != 0)

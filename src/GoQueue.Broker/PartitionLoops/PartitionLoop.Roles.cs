@@ -5,15 +5,15 @@ using GoQueue.Storage.Directories;
 
 namespace GoQueue.Broker.PartitionLoops;
 
-/// <summary>Taking up and giving up roles: what the metadata says, acted on inside a turn.</summary>
+/// <summary>Role changes: applies metadata updates on the partition loop.</summary>
 internal sealed partial class PartitionLoop
 {
-    private readonly LeaderEpoch epochAtOpen; // of an earlier life of this process: not to be led again
+    private readonly LeaderEpoch epochAtOpen; // from before this open; must not be led again
     private volatile PartitionView? viewWithoutRoom;
 
-    /// <summary>What the metadata says now, taken up in a turn. Completes when this replica acts on it.</summary>
-    /// <param name="view">Of the partition; older ones than the one known are passed over.</param>
-    /// <param name="changed">Null: as before.</param>
+    /// <summary>Queues a metadata update and completes once this replica has processed it.</summary>
+    /// <param name="view">The partition's metadata. Ignored if older than the current view.</param>
+    /// <param name="changed">The new options; null keeps the current ones.</param>
     public Task ApplyAsync(PartitionView view, PartitionLoopOptions? changed) => door.PostAsync(() =>
     {
         if (changed is not null && changed != options)
@@ -24,7 +24,10 @@ internal sealed partial class PartitionLoop
         TakeViewIfThereIsRoom(view);
     });
 
-    /// <summary>A new leadership is noted on the disk. Without room this replica waits, as if the change had not come yet; nothing of it is broken.</summary>
+    /// <summary>
+    /// Applies a view. A new leader epoch must be persisted, so on a full disk the replica stays inactive and retries later instead of
+    /// failing.
+    /// </summary>
     private void TakeViewIfThereIsRoom(PartitionView view)
     {
         try
@@ -39,10 +42,10 @@ internal sealed partial class PartitionLoop
             viewWithoutRoom = view;
         }
 
-        LookAfter(); // also a replica that is damaged and is the only one no more
+        LookAfter(); // also covers a corrupt replica that is no longer the only one
     }
 
-    /// <summary>Looks again whether there is room now. Any thread.</summary>
+    /// <summary>Retries a view that was blocked by a full disk. Thread-safe.</summary>
     private void RetryViewWithoutRoom()
     {
         if (viewWithoutRoom is not null)
@@ -90,10 +93,12 @@ internal sealed partial class PartitionLoop
     }
 
     /// <summary>
-    /// Only what was decided about this process makes it a leader. 1. A node leads epoch 3; its disk is lost. 2. It starts on an empty one and learns the metadata from the
-    /// beginning: for a moment the newest it knows is that it leads epoch 3, and its log knows no epoch. 3. Its followers still follow epoch 3, and would cut what is
-    /// committed to fit the empty log. The same holds for an epoch that the log does know, from an earlier life: what was appended under it and lost in a crash may be at a
-    /// follower, so it is never led twice (E1). The registration of this life raises the epoch.
+    /// Returns whether the view refers to this process's broker epoch, which is required to lead. This prevents the following data loss:
+    /// 1. A node leads epoch 3 and loses its disk.
+    /// 2. It restarts empty and replays the metadata, which briefly names it the leader of epoch 3.
+    /// 3. Its followers, still in epoch 3, truncate committed records to match the empty log.
+    /// An epoch from an earlier process is also never led again (E1), because a follower may hold records that the leader lost in a crash.
+    /// Registration raises the epoch.
     /// </summary>
     private bool IsOfThisLife(PartitionView view) =>
         !registration.Value.IsNone && view.Find(Cell.Self) is { } self && self.BrokerEpoch == registration.Value;
@@ -102,7 +107,8 @@ internal sealed partial class PartitionLoop
     {
         replication.Unfollow(this);
         partitionLog.Flush();
-        if (view.Replicas.Count > 1 && partitionLog.Epochs.Latest < view.LeaderEpoch) // a sole replica notes it with its first append: it must serve reads on a full disk
+        // A sole replica persists the epoch on its first append instead, so that it can serve reads on a full disk.
+        if (view.Replicas.Count > 1 && partitionLog.Epochs.Latest < view.LeaderEpoch)
         {
             partitionLog.Epochs.Assign(view.LeaderEpoch, partitionLog.EndOffset); // E5
         }
@@ -117,7 +123,7 @@ internal sealed partial class PartitionLoop
             fold.Forget();
         }
 
-        Interlocked.Exchange(ref endOfMessages, partitionLog.EndOffset.Value); // perhaps; whoever waits looks once too often
+        Interlocked.Exchange(ref endOfMessages, partitionLog.EndOffset.Value); // an upper bound; costs at most one spurious wake-up
         CarryOut(Cell.Lead(view, partitionLog.EndOffset, Now));
         if (view.Replicas.Count > 1)
         {

@@ -6,23 +6,24 @@ using GoQueue.Storage.Pending;
 
 namespace GoQueue.Broker.PartitionLoops;
 
-/// <summary>Delayed messages: what is scheduled, and the turn that makes some of it visible.</summary>
+/// <summary>Access to scheduled messages, and the write that makes them visible.</summary>
 internal sealed partial class PartitionLoop
 {
-    /// <summary>Messages that wait for their time. Any thread; may be a moment old.</summary>
+    /// <summary>The number of pending delayed messages. Thread-safe; may be slightly stale.</summary>
     public long ScheduledCount => fold.State.Schedule.Count;
 
-    /// <summary>Those of them that are not in memory. Any thread.</summary>
+    /// <summary>The files holding delayed messages that are not in memory. Thread-safe.</summary>
     public PendingFiles ScheduleFiles => PendingFilesOf(SchedulePart.SectionNumber)!;
 
-    /// <summary>What a part of the fold keeps in files; null for one that has none. Any thread.</summary>
+    /// <summary>Returns the pending files of a state part, or null if it uses none. Thread-safe.</summary>
     public PendingFiles? PendingFilesOf(short part) => fold.Files.Of(part);
 
     /// <summary>
-    /// Makes messages visible and takes them off the schedule. Both in one write of each batch, and only if nothing up to the last of them has changed since the schedule was watched. Takes over the
-    /// batches. Codes: NotLeader, PreconditionFailed (look again), NotEnoughReplicas, DiskFull, StorageFailure.
+    /// Makes messages visible and removes them from the schedule, atomically per batch. Fails if any entry up to the last message has
+    /// changed since the schedule was read. Takes ownership of the batches. Errors: NotLeader, PreconditionFailed (reread the schedule),
+    /// NotEnoughReplicas, DiskFull, StorageFailure.
     /// </summary>
-    /// <returns>Where the log ends then.</returns>
+    /// <returns>The log end offset after the write.</returns>
     public async Task<Result<Offset>> DeliverAsync(IReadOnlyList<SharedBuffer> batches, PendingKey last, LeaderEpoch decidedIn)
     {
         Result<Offset> outcome = new Error(ErrorCode.StorageFailure, $"partition {Partition} has stopped");

@@ -8,16 +8,18 @@ using GoQueue.Storage.Shipping;
 
 namespace GoQueue.Broker.PartitionLoops;
 
-/// <summary>Whole sealed segments, given as a leader and taken over as a follower (ADR 0014).</summary>
+/// <summary>Transfer of whole sealed segments from leader to follower (ADR 0014).</summary>
 internal sealed partial class PartitionLoop
 {
-    /// <summary>A reassignment brings this replica in, and it is not in sync yet: what it takes is throttled.</summary>
+    /// <summary>Whether a reassignment is adding this replica and it is not yet in sync. Its fetches are then throttled.</summary>
     public bool IsBeingAdded => IsAdding(Cell.Self);
 
-    /// <summary>As <see cref="IsBeingAdded"/>, of another replica.</summary>
+    /// <summary>Like <see cref="IsBeingAdded"/>, for any replica.</summary>
     public bool IsAdding(NodeId node) => Status.View.Find(node) is { IsAdding: true, IsInSync: false };
 
-    /// <summary>What a replica that is being added still lacks and how fast it takes it; null when this node does not lead it. Any thread.</summary>
+    /// <summary>
+    /// Returns the remaining bytes and transfer rate of a replica being added, or null if this node is not its leader. Thread-safe.
+    /// </summary>
     public CatchUpReport? CatchUpOf(NodeId node)
     {
         if (Cell.CatchUpOf(node, Now) is not { } position)
@@ -32,16 +34,16 @@ internal sealed partial class PartitionLoop
         return new CatchUpReport(Partition, node, left, (long)(taken / Math.Max(1, position.Since.TotalSeconds)));
     }
 
-    /// <summary>Whether a follower that stands at <paramref name="end"/> is to take a segment whole. Any thread.</summary>
+    /// <summary>Returns whether a follower at <paramref name="end"/> should copy a whole segment. Thread-safe.</summary>
     public bool OffersSegmentAt(Offset end) => partitionLog.CountSealedFrom(end) is > 0 and int ahead && Cell.OffersSegments(ahead);
 
-    /// <summary>Room for a segment that is on its way. Blocks on the disk.</summary>
-    /// <exception cref="DiskFullException">There is none.</exception>
+    /// <summary>Allocates the file for an incoming segment. Performs blocking disk I/O.</summary>
+    /// <exception cref="DiskFullException">The disk is full.</exception>
     public IncomingSegment BeginIncoming(SealedSegment segment) => partitionLog.BeginIncoming(segment);
 
     /// <summary>
-    /// Takes over a segment that is there and verified, if this replica still stands where it begins and follows the leadership that offered it. Then it is
-    /// folded, counts as durable, and the next position goes to the leader. Codes: PreconditionFailed, DiskFull, StorageFailure.
+    /// Installs a received and verified segment, if the log still ends at its base offset and the leader epoch is unchanged. The segment is
+    /// then applied, counted as durable and reported to the leader. Errors: PreconditionFailed, DiskFull, StorageFailure.
     /// </summary>
     public async Task<Error?> AdoptAsync(IncomingSegment incoming, LeaderEpoch epoch)
     {
@@ -73,7 +75,7 @@ internal sealed partial class PartitionLoop
 
         fold.Adopted(from);
         CarryOut(Cell.Appended(partitionLog.EndOffset, ordered, Now));
-        hasFetched = true; // counted, and told to the leader, at the end of this turn's commands
+        hasFetched = true; // counted and reported to the leader after this turn's commands
         metrics.Replicated(incoming.Described.SizeBytes);
         Log.SegmentAdopted(log, Partition, from, partitionLog.EndOffset, incoming.Described.SizeBytes);
         return null;

@@ -6,16 +6,18 @@ using GoQueue.Replication;
 namespace GoQueue.Broker.PartitionLoops;
 
 /// <summary>
-/// The order of keys that went to added partitions (ADR 0020). The one that had them takes none of them any more from who has not heard of the new one. That one takes its first message after that, so none
-/// of a key is here before an older one is there.
+/// Preserves key order when partitions are added (ADR 0020). The parent rejects publishes from producers that do not know the new
+/// partition. Only then does the new partition accept messages, so a key's newer message is never stored before an older one.
 /// </summary>
 internal sealed partial class PartitionLoop
 {
-    private readonly List<PublishOperation> early = []; // of turns
+    private readonly List<PublishOperation> early = []; // accessed only by the partition loop
     private long earlyBytes;
     private TimeSpan earlySince;
 
-    /// <summary>Refuses what has waited for so long to be the first here, so that its senders hear of it and may try again. Any thread.</summary>
+    /// <summary>
+    /// Rejects publishes that have waited too long for the parent's split offset, so that producers can retry. Thread-safe.
+    /// </summary>
     public void RefuseEarly(TimeSpan patience) => door.Post(() =>
     {
         if (early.Count > 0 && Now - earlySince >= patience)
@@ -37,7 +39,7 @@ internal sealed partial class PartitionLoop
         earlyBytes = 0;
     }
 
-    /// <summary>Messages that came too early wait, in their order; state records do not.</summary>
+    /// <summary>Holds messages, in order, until the parent has recorded the split offset. State records are not held.</summary>
     private void HoldEarly()
     {
         if (early.Count == 0 && !options.AwaitsParent)

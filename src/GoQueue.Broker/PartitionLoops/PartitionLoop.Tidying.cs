@@ -4,10 +4,12 @@ using GoQueue.Storage.Directories;
 
 namespace GoQueue.Broker.PartitionLoops;
 
-/// <summary>Files of long-pending state are written, joined and deleted beside the turns.</summary>
+/// <summary>Background writing, merging and deletion of pending files.</summary>
 internal sealed partial class PartitionLoop
 {
-    /// <summary>A file of long-pending state is not what was written: the replica is damaged, and begins anew from its leader when others hold everything.</summary>
+    /// <summary>
+    /// Marks the replica as corrupt because of a pending file. It is rebuilt from the leader if other replicas have all data.
+    /// </summary>
     public void PendingIsDamaged(DamagedPendingException damage)
     {
         if (partitionLog.DamagedAt.IsNone)
@@ -25,7 +27,7 @@ internal sealed partial class PartitionLoop
         }
     }
 
-    /// <summary>A step at a time, so that others get the thread between two of them. At most one is asked for.</summary>
+    /// <summary>Maintains pending files one step at a time, yielding the thread in between. At most one step is scheduled.</summary>
     private sealed class FileTidying(PartitionLoop loop) : ITurn
     {
         private bool isAsked;
@@ -47,7 +49,7 @@ internal sealed partial class PartitionLoop
             }
             catch (DiskFullException full)
             {
-                Log.DiskFull(loop.log, full, loop.Partition); // the files are as they were: after the next snapshot it is tried again
+                Log.DiskFull(loop.log, full, loop.Partition); // the files are unchanged; retried after the next snapshot
             }
             catch (DamagedPendingException damage)
             {

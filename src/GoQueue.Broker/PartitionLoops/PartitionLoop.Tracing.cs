@@ -4,13 +4,13 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Broker.PartitionLoops;
 
-/// <summary>What is recorded of the lives of published messages. While the topic does not ask for it, a look at its settings for each batch and each group is all.</summary>
+/// <summary>Trace events for published messages. An untraced topic costs one settings check per batch and per group commit.</summary>
 internal sealed partial class PartitionLoop
 {
     private readonly TraceNotes? traces;
     private volatile UncommittedSteps? steps; // null while the topic is not traced
 
-    /// <summary>For tests: whether publishing does more for traces than looking at the settings.</summary>
+    /// <summary>For tests: whether publishes are being traced.</summary>
     internal bool IsTraced => steps is not null;
 
     private void TraceReceived(PublishOperation operation)

@@ -6,13 +6,16 @@ using GoQueue.Partitions.Transactions;
 
 namespace GoQueue.Broker.PartitionLoops;
 
-/// <summary>Repeats within a transaction: what a client sends again because it got no answer has the id of the first attempt, and is in the transaction once. The ids end with it.</summary>
+/// <summary>
+/// Deduplication within a transaction. A retried message has the id of its first attempt and is stored once. The ids are dropped when the
+/// transaction ends.
+/// </summary>
 internal sealed partial class PartitionLoop
 {
-    private readonly Dictionary<IdHash, int> idsOfBatch = []; // while it is judged
-    private bool hasTransactionIds; // in the group that is being written: the fold learns of them when it is in the log
+    private readonly Dictionary<IdHash, int> idsOfBatch = []; // ids of the batch being checked
+    private bool hasTransactionIds; // the current group has ids that the state sees only after the append
 
-    /// <summary>The fold has to know the messages before this one.</summary>
+    /// <summary>Returns whether the batch must start a new group commit, so that the ids of earlier batches are applied first.</summary>
     private bool MustBeginGroup(PublishOperation next) => hasTransactionIds && next.Ids is { HasAny: true } && new RecordBatchHeader(next.Batch.Span).IsTransactional;
 
     private bool TakeTransactionIds(PublishOperation operation, Offset end)

@@ -14,27 +14,29 @@ using Microsoft.Extensions.Logging;
 namespace GoQueue.Broker.PartitionLoops;
 
 /// <summary>
-/// One partition of this node: its turns, which are the only ones to write its log, and the parts that work beside them. Turns of one partition never overlap.
+/// Runs one local partition as a sequence of non-overlapping turns, which are the only writers of its log. Also owns the components that
+/// work outside the turns.
 /// </summary>
 /// <remarks>
-/// A turn takes everything that is waiting, decides each batch against the state, writes the accepted ones with one vectored write,
-/// flushes once, and answers. While it flushes, the next group gathers: that is the whole batching, without a timer (performance rule 2). Only small transactions on a busy machine linger.
+/// A turn dequeues all waiting batches, checks each against the state, appends the accepted ones with one vectored write, fsyncs once and
+/// acknowledges. The next group accumulates during the fsync, so batching needs no timer (performance rule 2). Only small transactions on a
+/// busy machine linger.
 /// <code>
-/// what                                                        owner                who may use it
-/// work that waits for a turn; why everything is refused       Door                 any thread
-/// role, high watermark, start; publishes that wait for them   ReplicaCell          any thread; only turns change the role and the log's end
-/// readers and sessions that are told of changes               PartitionListeners   any thread
-/// folded state and its snapshots                              PartitionFold        turns
-/// reads                                                       Reader               any thread
-/// compaction and scrub                                        Upkeep               rounds of maintenance, beside the turns
-/// all other fields                                            this class           turns; what other threads read is volatile
+/// data                                                 owner                 access
+/// queued work; the error after close or failure        PartitionInbox        any thread
+/// role, high watermark, log start; pending acks        SynchronizedReplica   any thread; only turns change the role and log end
+/// waiting readers and follower sessions                PartitionListeners    any thread
+/// partition state and snapshots                        PartitionFold         turns
+/// reads                                                Reader                any thread
+/// compaction and scrubbing                             LogMaintenance        maintenance loops, outside turns
+/// all other fields                                     this class            turns; fields that other threads read are volatile
 /// </code>
 /// <code>
-/// state     meaning                                       leaves by
-/// Open      takes publishes, serves reads                 Close -> Closed; a failed write or flush -> Failed
-/// Failed    refuses everything; what the disk holds is    restart of the node, which goes through recovery; when the file was cut
-///           unknown (storage rule 2)                      short by something else, or the node was out of memory or handles, another loop is opened in its place
-/// Closed    the log is closed                             never
+/// state    meaning                                 transition
+/// Open     accepts publishes, serves reads         Close -> Closed; a failed write or fsync -> Failed
+/// Failed   rejects all requests; disk contents     a node restart recovers it; after external truncation, or running out of
+///          are unknown (storage rule 2)            memory or file handles, a new loop replaces it
+/// Closed   the log is closed                       none
 /// </code>
 /// </remarks>
 internal sealed partial class PartitionLoop : ITurn
@@ -56,7 +58,7 @@ internal sealed partial class PartitionLoop : ITurn
     private readonly PartitionFold fold;
 
     private List<PublishOperation> taken = [];
-    private int takenNext; // batches of `taken` before this are ordered or answered
+    private int takenNext; // earlier entries of `taken` are sequenced or completed
     private volatile bool failed; // ticks of other threads read it
     private List<Action> takenCommands = [];
     private volatile PartitionLoopOptions options; // changed in a turn, read anywhere
@@ -90,7 +92,9 @@ internal sealed partial class PartitionLoop : ITurn
 
     public TopicPartition Partition { get; }
 
-    /// <summary>The replica of this partition. Any thread may ask it; steps are taken through the loop, which carries out what follows from them.</summary>
+    /// <summary>
+    /// The replica state. Any thread may query it. Change it only through this class, which applies the resulting effects.
+    /// </summary>
     public ReplicaCell Cell { get; }
 
     public ReplicaStatus Status => Cell.Status;
@@ -105,7 +109,7 @@ internal sealed partial class PartitionLoop : ITurn
 
     public long SizeBytes => partitionLog.SizeBytes;
 
-    /// <summary>Why this partition refuses everything, or none.</summary>
+    /// <summary>The error with which the partition rejects all requests, or None.</summary>
     public Error Refusal => door.Refusal;
 
     public void RunTurn()
@@ -137,7 +141,7 @@ internal sealed partial class PartitionLoop : ITurn
         }
     }
 
-    /// <summary>Stops the partition after a failure of the disk or of one of our own rules. Nothing after it is served from this log.</summary>
+    /// <summary>Stops the partition after a disk failure or an invariant violation. The log serves no further requests.</summary>
     private void Fail(Exception failure)
     {
         ErrorCode code = failure is InvariantViolationException ? ErrorCode.Internal : failure is OutOfMemoryException ? ErrorCode.Overloaded : ErrorCode.StorageFailure;
@@ -161,7 +165,7 @@ internal sealed partial class PartitionLoop : ITurn
         door.Close(why);
         flushTimer?.Dispose();
 
-        // What was being written may or may not be there; what was not begun is refused.
+        // Batches being written have an unknown outcome; batches not yet started are rejected.
         PublishReceipt unknown = PublishReceipt.Refused(ErrorCode.OutcomeUnknown, why.Detail);
         foreach (PublishOperation operation in ordered)
         {
@@ -169,7 +173,8 @@ internal sealed partial class PartitionLoop : ITurn
         }
 
         ordered.Clear();
-        Cell.Stop(Status.View, why.Detail); // it must not judge its followers: they cannot fetch from it, so it would find them slow and propose to go on alone
+        // Stop leading. Followers cannot fetch any more, so this replica would otherwise propose removing them from the ISR.
+        Cell.Stop(Status.View, why.Detail);
         Listeners.LeadershipEnded(forGood: true);
         LookAfter();
         replication.Failed(this);
@@ -182,7 +187,7 @@ internal sealed partial class PartitionLoop : ITurn
         }
     }
 
-    /// <summary>Hands what a turn left to be done, but no publish waits for, to the threads beside it.</summary>
+    /// <summary>Schedules background work that no publish waits for.</summary>
     private void ScheduleWorkBeside()
     {
         if (partitionLog.HasWorkBeside && rollCompletion.TryAsk())
@@ -202,8 +207,8 @@ internal sealed partial class PartitionLoop : ITurn
     }
 
     /// <summary>
-    /// Completes a sealed segment and writes the snapshot of the fold; a failure stops the partition in its next turn. At most one is under way: on a slow disk
-    /// every group would ask for another.
+    /// Finalizes a sealed segment and writes the state snapshot. A failure stops the partition in its next turn. At most one runs at a
+    /// time; on a slow disk every group commit would otherwise schedule another.
     /// </summary>
     private sealed class RollCompletion(PartitionLoop loop) : ITurn
     {
@@ -234,7 +239,7 @@ internal sealed partial class PartitionLoop : ITurn
         }
     }
 
-    /// <summary>Writes the next segment's zeros apart from the turns, which it would hold up.</summary>
+    /// <summary>Zero-fills the next segment in the background so that the partition loop is not blocked.</summary>
     private sealed class SparePreparation(PartitionLog partitionLog) : ITurn
     {
         public void RunTurn() => partitionLog.PrepareSpare();

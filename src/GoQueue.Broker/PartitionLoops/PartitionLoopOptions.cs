@@ -5,10 +5,13 @@ using GoQueue.Storage;
 
 namespace GoQueue.Broker.PartitionLoops;
 
-/// <summary>What a partition loop takes from the node's and the topic's configuration.</summary>
+/// <summary>A partition loop's settings, derived from the node and topic configuration.</summary>
 internal sealed record PartitionLoopOptions
 {
-    /// <summary>What is kept beyond retention is one segment at most: so little of it. More segments are more files and flushes.</summary>
+    /// <summary>
+    /// Retention overshoots by at most one segment, so segments are limited to this fraction of it. More segments cost more files and
+    /// fsyncs.
+    /// </summary>
     private const int SegmentsPerRetention = 4;
 
     private const long SmallestSegmentBytes = 256 << 10;
@@ -16,52 +19,55 @@ internal sealed record PartitionLoopOptions
 
     public required TopicSettings Topic { get; init; }
 
-    /// <summary>Whose the topic is.</summary>
+    /// <summary>The tenant that owns the topic.</summary>
     public required string Tenant { get; init; }
 
-    /// <summary>Bytes of batches that may wait for a turn; more is refused as overload.</summary>
+    /// <summary>Maximum queued bytes; further publishes fail with Overloaded.</summary>
     public required long MaxPendingBytes { get; init; }
 
-    /// <summary>Batches that may wait for a turn; more is refused as overload.</summary>
+    /// <summary>Maximum queued batches; further publishes fail with Overloaded.</summary>
     public required int MaxPendingBatches { get; init; }
 
     /// <summary>Bytes written and flushed as one group. Bounds how long a batch waits for the group before it.</summary>
     public required long MaxGroupBytes { get; init; }
 
-    /// <summary>Memory of the newest batches kept for readers, per partition.</summary>
+    /// <summary>The size of the partition's cache of recent batches.</summary>
     public required long TailCacheBytes { get; init; }
 
-    /// <summary>Of the node; that cache is a part of it.</summary>
+    /// <summary>The node's memory budget, which includes the tail cache.</summary>
     public required MemoryBudget Memory { get; init; }
 
-    /// <summary>Producers that published nothing for this long are forgotten (semantics I3).</summary>
+    /// <summary>Idle time after which producer state expires (I3).</summary>
     public required TimeSpan ProducerIdle { get; init; }
 
     public required ReplicaOptions Replica { get; init; }
 
-    /// <summary>Where a log that is not there yet begins: 0, or a leader's log start.</summary>
+    /// <summary>The first offset of a newly created log: 0, or the leader's log start.</summary>
     public Offset FirstOffset { get; init; } = Offset.Zero;
 
-    /// <summary>Where the log is known to be damaged, whatever its opening finds; none otherwise. Of the opening only.</summary>
+    /// <summary>An offset known to be corrupt, regardless of what recovery finds, or None. Used only on open.</summary>
     public Offset KnownDamage { get; init; } = Offset.None;
 
     /// <summary>Bound of the topic's segment size; see <see cref="BrokerOptions.MaxSegmentBytes"/>.</summary>
     public required int MaxSegmentBytes { get; init; }
 
-    /// <summary>The time for which the topic was deleted, in which nothing got older.</summary>
+    /// <summary>The time that the topic spent deleted, which does not count toward retention.</summary>
     public RetentionPause Pause { get; init; }
 
-    /// <summary>Publishes of who knows fewer partitions of the topic are refused: keys of this one went to those. 0: none did.</summary>
+    /// <summary>
+    /// Publishes routed with a lower partition count are rejected, because some keys have moved to added partitions. 0 if none moved.
+    /// </summary>
     public int LeastKnownPartitions { get; init; }
 
-    /// <summary>It was added and takes no messages yet: a partition that had its keys may still take some.</summary>
+    /// <summary>Whether this added partition must hold messages back because an ancestor may still accept its keys.</summary>
     public bool AwaitsParent { get; init; }
 
     /// <summary>These options for one partition of the topic.</summary>
     public PartitionLoopOptions For(TopicImage topic, PartitionIndex partition)
     {
         int least = 0;
-        for (int i = topic.Partitions.Count - 1; i >= 0 && least == 0 && topic.Partitions[i].Origin is { } origin; i--) // those that were added are the last ones
+        // added partitions have the highest indexes
+        for (int i = topic.Partitions.Count - 1; i >= 0 && least == 0 && topic.Partitions[i].Origin is { } origin; i--)
         {
             least = origin.Parent == partition ? i + 1 : 0;
         }
@@ -85,7 +91,7 @@ internal sealed record PartitionLoopOptions
         WriteThrough = Topic.FlushMode == TopicFlushMode.Flush,
     };
 
-    /// <summary>Retention removes whole segments, so they hold no more than a part of what is to be kept.</summary>
+    /// <summary>Caps a segment's size or age at a fraction of the retention limit, because retention deletes whole segments.</summary>
     private long PerSegment(long asked, long retention, long smallest) =>
         retention < 0 || Topic.CleanupPolicy != CleanupPolicy.Delete ? asked : Math.Min(asked, Math.Max(retention / SegmentsPerRetention, smallest));
 }

@@ -7,7 +7,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.PartitionLoops;
 
-/// <summary>Finds the partition and asks its loop.</summary>
+/// <summary>Dispatches requests to the local partition loops.</summary>
 internal sealed class PartitionRequests(PartitionTable partitions, BrokerEnvironment environment, OperationTable operations, TransactionTable transactions, SchemaGate schemas, FullTopics full, FormatGate formats) : IPartitionRequests
 {
     public ValueTask<PublishReceipt> PublishAsync(PublishRequest request)

@@ -4,12 +4,13 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.PartitionLoops;
 
-/// <content>Changes of brokers, which concern partitions that did not change themselves.</content>
+/// <content>Propagates broker changes to partitions whose own metadata is unchanged.</content>
 internal sealed partial class PartitionTable
 {
     /// <summary>
-    /// Registrations and fences concern every partition that this node is to lead and others follow: who may join, and under which broker epoch. Also one that it does not lead yet,
-    /// for want of room to note it: it would lead with the others fenced, as they were when it was elected, for as long as nothing else changes.
+    /// Refreshes the view of every replicated partition whose leader is this node, because registrations and fencing decide who may join
+    /// the ISR and with which broker epoch. Includes partitions blocked by a full disk, which would otherwise start leading with stale
+    /// fencing state.
     /// </summary>
     private void ShowBrokers(MetadataImage before, MetadataImage image, List<Task> work)
     {

@@ -12,13 +12,13 @@ internal sealed partial class PartitionTable
 {
     private readonly ConcurrentDictionary<TopicPartition, long> kept = new(); // bytes
 
-    /// <summary>What they take on this node.</summary>
+    /// <summary>The local disk usage of restorable deleted topics, in bytes.</summary>
     public long KeptBytes => kept.Values.Sum();
 
-    /// <summary>On the disk.</summary>
+    /// <summary>Free disk space in bytes.</summary>
     public long AvailableBytes => directory.AvailableBytes;
 
-    /// <summary>A topic was deleted: its partitions are closed, and removed when it went for good.</summary>
+    /// <summary>Closes a deleted topic's partitions, and removes their files if the deletion is permanent.</summary>
     private void LeaveTopic(TopicId gone, MetadataImage before, MetadataImage image, List<Task> work)
     {
         if (image.DeletedTopics.TryGet(gone, out DeletedTopic? deleted))
@@ -44,7 +44,7 @@ internal sealed partial class PartitionTable
         }
 
         unopenable.TryRemove(partition, out _);
-        await RemoveFilesAsync(partition + IncomingSuffix, partition); // of a log that did not begin
+        await RemoveFilesAsync(partition + IncomingSuffix, partition); // left by an unfinished rebuild
         await (environment.Openers ?? environment.Readers).RunAsync(() =>
         {
             NoteKept(partition);

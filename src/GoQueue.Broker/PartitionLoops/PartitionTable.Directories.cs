@@ -11,30 +11,30 @@ using GoQueue.Storage.Directories;
 
 namespace GoQueue.Broker.PartitionLoops;
 
-/// <content>Directories that do not go by themselves the way the image says: those that cannot be opened, and those that belong elsewhere.</content>
+/// <content>Handles partition directories that cannot be opened or that are assigned to other nodes.</content>
 internal sealed partial class PartitionTable
 {
-    /// <summary>Pause between two reports of the same partition that failed or cannot be opened.</summary>
+    /// <summary>Minimum interval between reports of the same failed or unopenable partition.</summary>
     private static readonly TimeSpan reportPause = TimeSpan.FromSeconds(5);
 
-    /// <summary>Pause between two attempts to open what had no room.</summary>
+    /// <summary>Interval between attempts to open a partition that lacked resources.</summary>
     private static readonly TimeSpan starvedPause = TimeSpan.FromSeconds(1);
 
-    /// <summary>Ends the name of a directory with damaged files that were put aside. Removed with the partition, and when the next one comes.</summary>
+    /// <summary>Suffix of a quarantined corrupt directory. It is deleted with the partition or replaced by the next quarantine.</summary>
     private const string DamagedSuffix = ".damaged";
     private const string IncomingSuffix = ".incoming";
 
     private readonly ConcurrentQueue<TopicPartition> beginningAnew = new();
     private readonly PrunedMap<TopicPartition, TimeSpan> reported = new((_, at) => environment.Time.GetElapsedTime(0) - at >= reportPause);
-    private readonly SortedDictionary<TopicPartition, TimeSpan> strays = []; // since when
+    private readonly SortedDictionary<TopicPartition, TimeSpan> strays = []; // value: when first seen
     private readonly Lock reportGate = new();
     private TimeSpan starvedAt;
 
     private TimeSpan Now => environment.Time.GetElapsedTime(0);
 
     /// <summary>
-    /// Partitions that could not be opened here, or whose log failed or is damaged: the others go on without this replica where they can, and are asked to again while the metadata
-    /// counts on it, because the first report may be lost, and a registration that comes after the failure puts the replica back into play. Any thread.
+    /// Returns the unopenable, failed or corrupt partitions that are due to be reported for failover. Reports repeat while the replica is
+    /// the leader or in the ISR, because a report can be lost and a later registration can reinstate the replica. Thread-safe.
     /// </summary>
     public IReadOnlyList<TopicPartition> TakeUnusableToReport()
     {
@@ -63,7 +63,10 @@ internal sealed partial class PartitionTable
         return due;
     }
 
-    /// <summary>Asks for what had no room to be opened to be tried again, once a second: room comes back without a word. Any thread.</summary>
+    /// <summary>
+    /// Requests a retry, at most once a second, of partitions that lacked resources. There is no notification when space is freed.
+    /// Thread-safe.
+    /// </summary>
     public void TryStarvedAgain()
     {
         if (unopenable.IsEmpty || !unopenable.Values.Any(error => ErrorCodes.IsRetriable(error.Code)))
@@ -84,7 +87,9 @@ internal sealed partial class PartitionTable
         retryAsked.TrySetResult();
     }
 
-    /// <summary>Room may be there now, or the device may answer again. What fails again stays refused.</summary>
+    /// <summary>
+    /// Retries unopenable partitions, in case space was freed or the disk recovered. Those that fail again stay unavailable.
+    /// </summary>
     private async Task TryUnopenableAgainAsync()
     {
         if (unopenable.IsEmpty || applied is not { } image)
@@ -110,8 +115,9 @@ internal sealed partial class PartitionTable
     }
 
     /// <summary>
-    /// Opens logs again whose file was cut short under them, or that stopped for want of memory or handles, as a restart of the node would: recovery marks what is lost, and the replica goes the way of any that is damaged
-    /// (<see cref="DamagedReplicas"/>). It does not lead again in the epoch in which it stopped, if there are others.
+    /// Reopens logs that stopped after external truncation or for lack of memory or file handles. As on a restart, recovery marks lost
+    /// data, and the replica is then handled as corrupt (<see cref="DamagedReplicas"/>). If there are other replicas, it does not lead the
+    /// same epoch again.
     /// </summary>
     private async Task ReopenStoppedAsync()
     {
@@ -131,8 +137,8 @@ internal sealed partial class PartitionTable
     }
 
     /// <summary>
-    /// Asks the task that follows the image to put a damaged log aside and begin a new one. The image must hold what proves that nobody counts on the old one
-    /// (<see cref="DamagedReplicas"/>). Any thread.
+    /// Requests that a corrupt log be quarantined and replaced by an empty one. The metadata image must show that the old log is no longer
+    /// needed (<see cref="DamagedReplicas"/>). Thread-safe.
     /// </summary>
     public void BeginAnew(TopicPartition partition)
     {
@@ -142,7 +148,7 @@ internal sealed partial class PartitionTable
 
     private async Task BeginAnewInTurnAsync(TopicPartition id)
     {
-        // The newest image, and not the one applied last: under an older one this node might lead, with the empty log.
+        // Use the latest image, not the last applied one, which could make this node the leader with an empty log.
         MetadataImage image = metadata.Image;
         bool isLeft = DamagedReplicas.IsLeftTo(image, id, options.Node, out PartitionImage? partition);
         if (!isLeft || !image.TryGetTopic(id.Topic, out TopicImage? topic) || !loops.TryGetValue(id, out PartitionLoop? loop) || !loop.IsDamaged)
@@ -158,7 +164,7 @@ internal sealed partial class PartitionTable
             await environment.Readers.RunAsync(() =>
             {
                 string aside = id + DamagedSuffix;
-                PartitionLog.Delete(directory, aside); // of an earlier time
+                PartitionLog.Delete(directory, aside); // delete any earlier quarantine
                 directory.Rename(id.ToString(), aside);
                 directory.Sync();
                 return true;
@@ -173,9 +179,11 @@ internal sealed partial class PartitionTable
     }
 
     /// <summary>
-    /// Removes replicas that a reassignment took away while this node was down. Never on a hint: the image must hold this process's own registration, which was committed
-    /// after the process started, so it is no older than what was committed then; it must name the partition and other nodes for it, enough of them in sync; and it
-    /// must have said so for a while. A partition that the image does not mention is left alone.
+    /// Removes replicas that were reassigned while this node was down. Partitions missing from the image are left alone. All of these must
+    /// hold:
+    /// - The image contains this process's registration, so it is at least as new as the process start.
+    /// - The image assigns the partition to other nodes, and enough of them are in sync.
+    /// - This has been true for <c>StrayReplicaDelay</c>.
     /// </summary>
     private async Task RemoveStraysAsync()
     {
@@ -196,7 +204,7 @@ internal sealed partial class PartitionTable
 
         foreach (TopicPartition gone in strays.Keys.Where(id => !found.Contains(id)).ToList())
         {
-            strays.Remove(gone); // back, or removed
+            strays.Remove(gone); // assigned here again, or already removed
         }
 
         foreach (TopicPartition due in strays.Where(stray => Now - stray.Value >= options.StrayReplicaDelay).Select(stray => stray.Key).ToList())
@@ -223,7 +231,7 @@ internal sealed partial class PartitionTable
         return !partition.Replicas.Contains(options.Node) && !partition.Adding.Contains(options.Node) && partition.Leader is not null && partition.InSync.Count >= wanted;
     }
 
-    /// <summary>The directory in which files of a leader gather for a log that is to begin anew (<see cref="StartOver"/>).</summary>
+    /// <summary>Opens the staging directory for files copied from the leader to rebuild a log (<see cref="StartOver"/>).</summary>
     public ILogDirectory OpenIncoming(TopicPartition partition)
     {
         ILogDirectory incoming = directory.Subdirectory(partition + IncomingSuffix);
@@ -231,7 +239,7 @@ internal sealed partial class PartitionTable
         return incoming;
     }
 
-    /// <summary>What has gathered becomes the partition's directory, whose old one is gone.</summary>
+    /// <summary>Renames the staging directory to the partition directory, which must already be deleted.</summary>
     private void TakeIncoming(TopicPartition partition)
     {
         if (directory.Exists(partition + IncomingSuffix))

@@ -6,13 +6,15 @@ using GoQueue.Storage.Directories;
 
 namespace GoQueue.Broker.PartitionLoops;
 
-/// <content>Partitions that come to this node in numbers.</content>
+/// <content>Bulk creation of partitions.</content>
 internal sealed partial class PartitionTable
 {
-    /// <summary>From so many on their files are flushed together, with whatever else waits to be written on the file system.</summary>
+    /// <summary>The minimum number of new partitions for using one file system sync, which also flushes unrelated dirty data.</summary>
     private const int FewestTogether = 16;
 
-    /// <summary>Makes the files of partitions that are new here, if they are many. Never fails: each partition makes its own when it is opened and there are none.</summary>
+    /// <summary>
+    /// Creates the files of many new partitions in bulk. Never throws: each partition creates any missing files when it opens.
+    /// </summary>
     private async Task MakeTogetherAsync(IEnumerable<TopicImage> topics)
     {
         TopicPartition[] coming = [.. topics.SelectMany(topic => topic.Partitions.Where(partition => partition.Replicas.Contains(options.Node)).Select(partition => new TopicPartition(topic.Id, partition.Index)))

@@ -3,10 +3,11 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.PartitionLoops;
 
-/// <content>The open partitions sorted by id, for rounds whose order others may see. There are several rounds a second: sorted is when partitions came or went.</content>
+/// <content>Caches the open partitions sorted by id, for frequent loops whose order is observable. Sorts only after partitions are added or
+/// removed.</content>
 internal sealed partial class PartitionTable
 {
-    private int changes; // of the loops that there are
+    private int changes; // incremented on each add or remove
     private volatile Sorted? sorted;
 
     /// <summary>Every open partition, by id.</summary>
@@ -21,7 +22,7 @@ internal sealed partial class PartitionTable
         return known.Loops;
     }
 
-    /// <summary>Those of them for which time has to pass, by id.</summary>
+    /// <summary>The partitions that need periodic ticks, sorted by id.</summary>
     public IReadOnlyList<PartitionLoop> Watched => replication.Watched.InOrder();
 
     private void Add(PartitionLoop loop)

@@ -12,18 +12,19 @@ using Microsoft.Extensions.Logging;
 namespace GoQueue.Broker.PartitionLoops;
 
 /// <summary>
-/// The partitions this node hosts, kept equal to the metadata image: opens what the image gained, reconfigures what changed, closes and
-/// removes what the image says was deleted. One task follows the image (<see cref="FollowAsync"/>), so changes never race.
+/// Keeps the local partitions in sync with the metadata image by opening, reconfiguring, closing and removing them. A single task applies
+/// images (<see cref="FollowAsync"/>), so changes never race.
 /// </summary>
 /// <remarks>
-/// Data is removed only because two successive images show a topic and then its deletion (or a replica and then its reassignment), because the image remembers
-/// the deletion, or because an image known to be current says that others hold the partition (<see cref="RemoveStraysAsync"/>); never because the metadata does not mention it: a node whose metadata is behind would delete what others count on.
+/// Data is deleted only if successive images show a topic deletion or a reassignment, if the image records the deletion, or if a provably
+/// current image assigns the partition elsewhere (<see cref="RemoveStraysAsync"/>). Absence from the metadata is never enough, because a
+/// node with stale metadata would delete data that is still needed.
 /// </remarks>
 internal sealed partial class PartitionTable(BrokerOptions options, BrokerEnvironment environment, ILogDirectory directory, IMetadataLog metadata, BrokerReplication replication)
 {
     private readonly ConcurrentDictionary<TopicPartition, PartitionLoop> loops = new();
     private readonly ConcurrentDictionary<TopicPartition, Error> unopenable = new();
-    private readonly ConcurrentDictionary<TopicPartition, string> notDurable = new(); // directories that were made and whose names are not on the device yet
+    private readonly ConcurrentDictionary<TopicPartition, string> notDurable = new(); // new directories not yet fsynced
     private readonly Lock versionGate = new();
     private readonly List<(long Version, TaskCompletionSource Source)> versionWaiters = [];
     private readonly ConcurrentQueue<(TopicPartition Partition, LeaderSnapshot Snapshot)> startingOver = new();
@@ -35,7 +36,7 @@ internal sealed partial class PartitionTable(BrokerOptions options, BrokerEnviro
 
     public int Count => loops.Count;
 
-    /// <summary>The loop of a partition, or why there is none.</summary>
+    /// <summary>Gets a partition's loop, or the error that explains its absence.</summary>
     public bool TryGet(TopicPartition partition, [System.Diagnostics.CodeAnalysis.NotNullWhen(true)] out PartitionLoop? loop, out Error error)
     {
         if (loops.TryGetValue(partition, out loop))
@@ -48,10 +49,13 @@ internal sealed partial class PartitionTable(BrokerOptions options, BrokerEnviro
         return false;
     }
 
-    /// <summary>Opens everything the image names. A partition that cannot be opened is reported and refuses; the others go on.</summary>
+    /// <summary>
+    /// Opens all partitions assigned in the image. A partition that fails to open is reported and rejects requests; the others are
+    /// unaffected.
+    /// </summary>
     public async Task OpenAsync()
     {
-        directory.Sync(); // partition directories that an earlier start made and did not get to sync
+        directory.Sync(); // an earlier run may have created directories without syncing them
         PartitionLog.SweepDeleted(directory);
         foreach (LogDirectoryEntry entry in directory.List())
         {
@@ -94,12 +98,12 @@ internal sealed partial class PartitionTable(BrokerOptions options, BrokerEnviro
         }
     }
 
-    /// <summary>Asks the task that follows the image to open what could not be opened, in case it can be now, or has to be opened again, and to remove what belongs elsewhere.</summary>
+    /// <summary>Signals the metadata task to retry unopenable partitions, reopen stopped ones and remove stray replicas.</summary>
     public void LookAfterDirectories() => retryAsked.TrySetResult();
 
     /// <summary>
-    /// Asks the task that follows the image to give a follower's log up and begin a new one at its leader's log start, with the leader's snapshot of
-    /// the fold: what the log ends with is older than anything the leader still has.
+    /// Requests that a follower's log be discarded and restarted at the leader's log start, using the leader's snapshot. Used when the
+    /// follower's log ends before the leader's first offset.
     /// </summary>
     public void StartOver(TopicPartition partition, LeaderSnapshot snapshot)
     {
@@ -107,7 +111,7 @@ internal sealed partial class PartitionTable(BrokerOptions options, BrokerEnviro
         retryAsked.TrySetResult();
     }
 
-    /// <summary>Returns when the partitions are as the image of <paramref name="version"/> says.</summary>
+    /// <summary>Completes when the partitions reflect metadata version <paramref name="version"/>.</summary>
     public Task ReachedAsync(long version)
     {
         lock (versionGate)
@@ -187,7 +191,7 @@ internal sealed partial class PartitionTable(BrokerOptions options, BrokerEnviro
         {
             if (loop is not null)
             {
-                replication.Positioned(loop); // things changed meanwhile: ask again from where it stands
+                replication.Positioned(loop); // the situation has changed; fetch again from the current position
             }
 
             return;
@@ -216,7 +220,7 @@ internal sealed partial class PartitionTable(BrokerOptions options, BrokerEnviro
         catch (IOException failure)
         {
             Log.PartitionUnopenable(environment.Logger, failure, id);
-            first = Offset.Zero; // without the snapshot it must not begin where the leader's log does: there it would go on with a fold that lacks what is retired
+            first = Offset.Zero; // Without the snapshot, starting at the leader's log start would lose the state of deleted records.
         }
 
         await OpenOrApplyAsync(id, PartitionViews.Of(applied, topic, partition), OptionsFor(topic).For(topic, partition.Index) with { FirstOffset = first });
@@ -239,7 +243,7 @@ internal sealed partial class PartitionTable(BrokerOptions options, BrokerEnviro
         }
     }
 
-    /// <param name="on">Where to open it; null: where all are opened.</param>
+    /// <param name="on">The scheduler on which to open the partition; null uses the default.</param>
     private async Task OpenOrApplyAsync(TopicPartition partition, PartitionView view, PartitionLoopOptions loopOptions, ITurnScheduler? on = null)
     {
         if (loops.TryGetValue(partition, out PartitionLoop? known))
@@ -270,8 +274,8 @@ internal sealed partial class PartitionTable(BrokerOptions options, BrokerEnviro
     }
 
     /// <summary>
-    /// The partition's directory, durable before anything in it is acknowledged. One whose name could not be made durable holds nothing yet, and is made anew: a
-    /// sync that failed once may succeed the next time without having done anything.
+    /// Returns the partition's directory, synced before any write in it is acknowledged. If an earlier sync failed, the still empty
+    /// directory is re-created, because a retried fsync can succeed without persisting anything.
     /// </summary>
     private ILogDirectory DirectoryOf(TopicPartition partition)
     {
@@ -327,12 +331,12 @@ internal sealed partial class PartitionTable(BrokerOptions options, BrokerEnviro
         }
     }
 
-    /// <summary>At start: finishes removals that a crash cut short; directories that nobody knows are reported and left alone.</summary>
+    /// <summary>At startup, finishes deletions interrupted by a crash. Unknown directories are logged and left alone.</summary>
     private async Task SweepAsync(LogDirectoryEntry entry)
     {
         if (entry.Name.EndsWith(IncomingSuffix, StringComparison.Ordinal))
         {
-            PartitionLog.Delete(directory, entry.Name); // for a log that did not begin
+            PartitionLog.Delete(directory, entry.Name); // left by an unfinished rebuild
             return;
         }
 

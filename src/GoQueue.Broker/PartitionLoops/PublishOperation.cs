@@ -7,8 +7,8 @@ using GoQueue.Core.Records;
 namespace GoQueue.Broker.PartitionLoops;
 
 /// <summary>
-/// One batch on its way through a partition loop, and the pooled source of its answer. Continuations run on the thread pool, so that an
-/// answer never runs a caller's code on a committer thread.
+/// A batch being processed by a partition loop, and the pooled completion source for its response. Continuations run on the thread pool,
+/// never on a committer thread.
 /// </summary>
 internal sealed class PublishOperation : IValueTaskSource<PublishReceipt>
 {
@@ -27,31 +27,34 @@ internal sealed class PublishOperation : IValueTaskSource<PublishReceipt>
 
     public Acks Acks { get; private set; }
 
-    /// <summary>Of state records: the leadership that decided them, of a batch in a transaction that which registered it; under another one they are refused. None: any.</summary>
+    /// <summary>
+    /// The leader epoch that decided these state records or registered this transaction. The batch is rejected in any other epoch. None
+    /// allows any epoch.
+    /// </summary>
     public LeaderEpoch DecidedIn { get; private set; } = LeaderEpoch.None;
 
-    /// <summary>As of <see cref="PublishRequest"/>.</summary>
+    /// <summary>See <see cref="PublishRequest"/>.</summary>
     public short Since { get; set; } = -1;
 
-    /// <summary>As of <see cref="PublishRequest"/>.</summary>
+    /// <summary>See <see cref="PublishRequest"/>.</summary>
     public int KnownPartitions { get; set; }
 
-    /// <summary>Of its messages, by which they are judged; null without. Ours until <see cref="Complete"/>.</summary>
+    /// <summary>The message ids for deduplication, or null. Owned by this operation until <see cref="Complete"/>.</summary>
     public BatchIds? Ids { get; private set; }
 
     /// <summary>None unless the topic is traced.</summary>
     public UnixMillis ReceivedAt { get; set; } = UnixMillis.None;
 
-    /// <summary>None either.</summary>
+    /// <summary>The positions of the records in the batch. Set only if the topic is traced.</summary>
     public RecordPlaces Places { get; set; }
 
-    /// <summary>Answer once the wait is over; set by the loop when the batch is ordered.</summary>
+    /// <summary>The response to return after the wait. The loop sets it when it sequences the batch.</summary>
     public PublishReceipt Receipt { get; set; }
 
-    /// <summary>The answer waits until everything below this is committed (or durable on the leader, for acks leader).</summary>
+    /// <summary>The response waits until all records below this offset are committed, or durable on the leader for acks=leader.</summary>
     public Offset WaitsFor { get; set; }
 
-    /// <summary>The batch goes into the log; false for a recognised repeat.</summary>
+    /// <summary>Whether the batch is appended; false for a duplicate.</summary>
     public bool IsNew { get; set; }
 
     public static PublishOperation Rent(SharedBuffer batch, Acks acks, LeaderEpoch? decidedIn = null, BatchIds? ids = null)
@@ -69,10 +72,10 @@ internal sealed class PublishOperation : IValueTaskSource<PublishReceipt>
         return operation;
     }
 
-    /// <summary>The answer; to be awaited exactly once. Not for acks none, which nobody waits for.</summary>
+    /// <summary>Returns the response task, which must be awaited exactly once. Do not call for acks=none.</summary>
     public ValueTask<PublishReceipt> Answer() => new(this, source.Version);
 
-    /// <summary>This is to be written instead. Takes over one reference.</summary>
+    /// <summary>Replaces the batch to write. Takes ownership of one reference.</summary>
     public void Replace(SharedBuffer batch)
     {
         Batch.Release();
@@ -80,7 +83,7 @@ internal sealed class PublishOperation : IValueTaskSource<PublishReceipt>
         Places = default;
     }
 
-    /// <summary>Releases the batch and gives the answer. Called once.</summary>
+    /// <summary>Releases the batch and completes the response. Call exactly once.</summary>
     public void Complete(in PublishReceipt receipt)
     {
         Batch.Release();

@@ -1,7 +1,7 @@
 namespace GoQueue.Broker.PartitionLoops;
 
 /// <summary>
-/// A value that is replaced by one writer at a time and read whole by anybody, without a lock and without an allocation: a sequence lock. The writers exclude each other.
+/// A sequence lock: readers get a consistent copy of a struct without locking or allocating. Callers must serialize writes.
 /// </summary>
 internal sealed class Published<T>(T value)
     where T : struct

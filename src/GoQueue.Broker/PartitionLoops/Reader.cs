@@ -9,12 +9,12 @@ using GoQueue.Storage.Shipping;
 namespace GoQueue.Broker.PartitionLoops;
 
 /// <summary>
-/// Reads of one partition: beside its turns, on the caller's thread, from one status of the replica each and the log. Clients read below the high watermark only
-/// (semantics R1), followers everything that was appended.
+/// Serves one partition's reads outside its loop, on the caller's thread. Each read uses a single snapshot of the replica status. Clients
+/// read only below the high watermark (R1); followers read up to the log end.
 /// </summary>
 internal sealed class Reader(TopicPartition partition, PartitionLog log, PartitionFold fold, ReplicaCell cell, PartitionListeners listeners, Door door, LeadershipProofs proofs, BrokerEnvironment environment)
 {
-    /// <summary>How often a read starts over because the log was cut under it; each time needs a truncation.</summary>
+    /// <summary>Maximum attempts for a read that races with truncation.</summary>
     private const int MaxReadAttempts = 3;
 
     private readonly Func<Offset> readableEnd = () => cell.Status.ReadableEnd;
@@ -30,14 +30,14 @@ internal sealed class Reader(TopicPartition partition, PartitionLog log, Partiti
             return result;
         }
 
-        // Deposed without knowing it, this log may end before what the reader has read at the leader that took over.
+        // A stale leader's log may end before the offset that the reader reached on the new leader.
         return Nothing(LeadershipProofs.NotProved(partition, epoch), request.From, result.LogStartOffset, result.HighWatermark);
     }
 
     private async ValueTask<FetchResult> FetchHereAsync(FetchRequest request, CancellationToken cancellationToken)
     {
         FetchResult result = await ReadAsync(request);
-        bool isEarly = result.Error.Code == ErrorCode.OffsetNotAvailable; // the high watermark is on its way: to a follower, or to a new leader
+        bool isEarly = result.Error.Code == ErrorCode.OffsetNotAvailable; // a follower or new leader awaits the high watermark
         if (request.MaxWait <= TimeSpan.Zero || (!isEarly && !result.IsOk) || result.Slices.Count > 0)
         {
             return result;
@@ -51,15 +51,21 @@ internal sealed class Reader(TopicPartition partition, PartitionLog log, Partiti
         return await ReadAsync(request);
     }
 
-    /// <summary>Returns when the record at <paramref name="position"/> may be committed, the time is over, the leadership ends or the token is cancelled; the caller looks again.</summary>
+    /// <summary>
+    /// Waits until the record at <paramref name="position"/> may be committed. Also returns on timeout, cancellation or loss of leadership,
+    /// so the caller must recheck.
+    /// </summary>
     public ValueTask WaitForCommitAsync(Offset position, TimeSpan timeout, CancellationToken cancellationToken) =>
         listeners.WaitAsync(position, isStable: false, readableEnd, timeout, environment.Time, cancellationToken);
 
-    /// <summary>As <see cref="WaitForCommitAsync"/>, until no transaction holds up what is there.</summary>
+    /// <summary>Like <see cref="WaitForCommitAsync"/>, but waits for the last stable offset.</summary>
     public ValueTask WaitForMessagesAsync(Offset position, TimeSpan timeout, CancellationToken cancellationToken) =>
         listeners.WaitAsync(position, isStable: true, stableEnd, timeout, environment.Time, cancellationToken);
 
-    /// <summary>From memory at once; older data comes from the disk on a thread that may block, if there is memory for it: who reads it slowly holds it for long.</summary>
+    /// <summary>
+    /// Reads cached data inline and older data on a disk reader thread. Disk reads require free memory budget, because a slow consumer
+    /// holds the buffers for a long time.
+    /// </summary>
     private ValueTask<FetchResult> ReadAsync(FetchRequest request) =>
         log.IsInMemory(request.From) ? new(Read(request))
         : environment.Memory.HasRoom() ? new(environment.Readers.RunAsync(() => Read(request)))
@@ -73,8 +79,8 @@ internal sealed class Reader(TopicPartition partition, PartitionLog log, Partiti
     }
 
     /// <summary>
-    /// L11. A leader that was deposed without knowing it would tell an end from before. What was acknowledged before the question is below this one's high watermark if it led at
-    /// any moment after it; the proof says that it did, and the watermark is read after that.
+    /// Returns the start and end offsets (L11). Confirms leadership and then reads the high watermark, so that it covers every message
+    /// acknowledged before the request. A stale leader could otherwise return an old end offset.
     /// </summary>
     public async ValueTask<Result<PartitionOffsets>> OffsetsAsync(CancellationToken cancellationToken)
     {
@@ -98,7 +104,7 @@ internal sealed class Reader(TopicPartition partition, PartitionLog log, Partiti
         return why.Code != ErrorCode.None ? why : status.LogStart;
     }
 
-    /// <summary>Committed data for a follower is not asked for; it gets everything appended.</summary>
+    /// <summary>Reads up to the log end for a follower, including uncommitted data.</summary>
     public ValueTask<LogRead> ReadForFollowerAsync(Offset from, int maxBytes) =>
         log.IsInMemory(from) ? new(log.Read(from, cell.Status.LogEnd, maxBytes)) : new(environment.Readers.RunAsync(() => log.Read(from, cell.Status.LogEnd, maxBytes)));
 
@@ -106,7 +112,9 @@ internal sealed class Reader(TopicPartition partition, PartitionLog log, Partiti
 
     public Task<Result<SharedBuffer>> ReadSealedAsync(SealedSegment segment, long position, int maxBytes) => environment.Readers.RunAsync(() => log.ReadSealed(segment, position, maxBytes));
 
-    /// <summary>As <see cref="WhyEndIsUnknown"/>: a new leader that does not know yet which start the one before it told (ADR 0017).</summary>
+    /// <summary>
+    /// Like <see cref="WhyEndIsUnknown"/>, for a new leader that does not yet know the log start that its predecessor reported (ADR 0017).
+    /// </summary>
     private Error WhyStartIsUnknown(in ReplicaStatus status)
     {
         Error why = WhyNoReads(status, mayFollow: false);
@@ -115,7 +123,9 @@ internal sealed class Reader(TopicPartition partition, PartitionLog log, Partiti
             : why;
     }
 
-    /// <summary>Why questions about the range cannot be answered here and now: not the leader, or a new one that does not know yet what was exposed before it (R8).</summary>
+    /// <summary>
+    /// Returns an error if this node is not the leader, or is a new leader that does not yet know how much its predecessor exposed (R8).
+    /// </summary>
     private Error WhyEndIsUnknown(in ReplicaStatus status)
     {
         Error why = WhyStartIsUnknown(status);
@@ -152,8 +162,8 @@ internal sealed class Reader(TopicPartition partition, PartitionLog log, Partiti
     }
 
     /// <summary>
-    /// The start as a reader may be told: by a leader that does not know it yet none, because another leader may have told a higher one; by a follower what it
-    /// heard last.
+    /// Returns the log start offset to report to readers. A leader that has not established it returns None, because its predecessor may
+    /// have reported a higher one. A follower returns the last value received.
     /// </summary>
     private static Offset ToldStart(in ReplicaStatus status) => status.Role == ReplicaRole.Leader && !status.KnowsStart ? Offset.None : status.LogStart;
 
@@ -212,7 +222,9 @@ internal sealed class Reader(TopicPartition partition, PartitionLog log, Partiti
         };
     }
 
-    /// <summary>E7: a reader that knows an older or newer leadership, or that stands on records an unclean election took back.</summary>
+    /// <summary>
+    /// Rejects a reader whose leader epoch is older or newer, or whose position was truncated by an unclean election (E7).
+    /// </summary>
     private FetchResult? CheckEpochs(in FetchRequest request, Offset start, Offset end)
     {
         if (request.KnownEpoch is null && request.LastEpoch is null)
@@ -241,7 +253,9 @@ internal sealed class Reader(TopicPartition partition, PartitionLog log, Partiti
         return Nothing(new Error(code, detail), parting.EndOffset, start, end, parting.Epoch);
     }
 
-    /// <summary>The epoch of the record before an offset, for the reader to come back with (E7); none at the start of the log.</summary>
+    /// <summary>
+    /// Returns the leader epoch of the record before an offset, which the reader sends with its next fetch (E7). None at the log start.
+    /// </summary>
     private LeaderEpoch EpochBefore(Offset next) => next > log.StartOffset ? log.Epochs.EpochAt(new Offset(next.Value - 1)) : LeaderEpoch.None;
 
     private static FetchResult Nothing(Error error, Offset from, Offset start, Offset end, LeaderEpoch? last = null) => new()

@@ -3,18 +3,18 @@ using GoQueue.Replication;
 
 namespace GoQueue.Broker.PartitionLoops;
 
-/// <content>What leader and follower say to each other.</content>
+/// <content>The fetch exchange between leader and follower.</content>
 internal sealed partial class ReplicaCell
 {
     private const int NotReported = -1;
 
-    private int damageReportedIn = NotReported; // the round in which the leader is told
+    private int damageReportedIn = NotReported; // the fetch round that reports the corruption
     private volatile bool hasReportedDamage;
 
-    /// <summary>The leader knows that this replica is damaged and cannot go on as it is.</summary>
+    /// <summary>Whether the leader has confirmed that it knows this replica is corrupt.</summary>
     public bool HasReportedDamage => hasReportedDamage;
 
-    /// <summary>A follower whose newest position was sent before its damage was found.</summary>
+    /// <summary>Whether this is a follower whose latest fetch did not report corruption.</summary>
     public bool IsDamageUnreported
     {
         get
@@ -26,8 +26,8 @@ internal sealed partial class ReplicaCell
         }
     }
 
-    /// <summary>Leader: a follower asks, which is proof of what it holds.</summary>
-    /// <param name="firstKept">The first offset that this log still has; here and below.</param>
+    /// <summary>On the leader, handles a follower's fetch position, which proves what the follower stores.</summary>
+    /// <param name="firstKept">The first offset that this log still stores.</param>
     public ReplicaEffects Fetched(NodeId follower, BrokerEpoch brokerEpoch, in FetchPosition position, Offset firstKept, TimeSpan now, out FetchVerdict verdict)
     {
         lock (gate)
@@ -37,8 +37,13 @@ internal sealed partial class ReplicaCell
         }
     }
 
-    /// <summary>Follower: what to ask the leader next; null when this replica does not follow it, has not flushed yet what it got, or is being cut.</summary>
-    /// <param name="from">Who is asked: a fetcher that this replica has just left must not begin a round, because the answer to the true leader's would be ignored then.</param>
+    /// <summary>
+    /// On a follower, returns the next fetch position. Returns null if the replica does not follow that node, has unflushed data or is
+    /// being truncated.
+    /// </summary>
+    /// <param name="from">
+    /// The fetcher's leader. A previous leader's fetcher must not start a round, or the current leader's response would be ignored.
+    /// </param>
     public FetchPosition? NextFetch(NodeId from, Offset firstKept, bool isStuck, bool isDamaged)
     {
         lock (gate)
@@ -55,8 +60,8 @@ internal sealed partial class ReplicaCell
         }
     }
 
-    /// <summary>Follower: the leader answered.</summary>
-    /// <param name="hasData">Something to append came with it.</param>
+    /// <summary>On a follower, handles the leader's fetch response.</summary>
+    /// <param name="hasData">Whether the response contains batches to append.</param>
     public ReplicaEffects Answered(in FetchAnswer answer, bool hasData, Offset firstKept, out FollowerStep step)
     {
         lock (gate)

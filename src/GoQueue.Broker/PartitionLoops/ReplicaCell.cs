@@ -5,12 +5,14 @@ using GoQueue.Replication;
 namespace GoQueue.Broker.PartitionLoops;
 
 /// <summary>
-/// The replica protocol of one partition with its gate, the publishes whose answers wait for it, and what it makes known. Any thread may take a step, so that a follower's
-/// report advances the high watermark and answers publishers at once, not after the flush that the turn may be in. No I/O and no clock: a step takes what happened and when,
-/// answers who waited for it, and returns what is left to do outside the gate.
+/// Guards a partition's replication state with a lock, holds the publishes that await acknowledgement, and publishes the replica status.
+/// Any thread may update it, so a follower's fetch can advance the high watermark and acknowledge publishes while the loop is in an fsync.
+/// It has no I/O and no clock: each method takes an event and its time, completes waiting publishes, and returns the effects to apply
+/// outside the lock.
 /// </summary>
 /// <remarks>
-/// Roles, the log's end and the promise change in turns only, so a turn may decide by <see cref="Status"/>; the high watermark and the start may rise at any time.
+/// The role, log end and promised start change only on the partition loop, so the loop can rely on <see cref="Status"/>. The high watermark
+/// and log start can advance at any time.
 /// </remarks>
 internal sealed partial class ReplicaCell
 {
@@ -22,8 +24,8 @@ internal sealed partial class ReplicaCell
     private readonly Published<ReplicaStatus> published;
 
     /// <summary>
-    /// Ordered batches whose answer waits, in offset order: for the high watermark, and for this replica's own durable end. Two queues, because what
-    /// asks for little must not wait behind what waits for slow followers.
+    /// Sequenced batches awaiting the high watermark or the local durable end, in offset order. Separate queues keep acks=leader publishes
+    /// from waiting for slow followers.
     /// </summary>
     private readonly Queue<PublishOperation> awaitingCommit = new();
     private readonly Queue<PublishOperation> awaitingFlush = new();
@@ -31,8 +33,8 @@ internal sealed partial class ReplicaCell
     private int cuts;
     private volatile bool isSettled = true;
 
-    /// <param name="epochs">Of this replica's log.</param>
-    /// <param name="stableEnd">The last stable offset for a high watermark; any thread.</param>
+    /// <param name="epochs">The leader epoch history of this replica's log.</param>
+    /// <param name="stableEnd">Returns the last stable offset for a high watermark. Must be thread-safe.</param>
     public ReplicaCell(TopicPartition partition, PartitionReplica replica, IEpochHistory epochs, Func<Offset, Offset> stableEnd)
     {
         this.stableEnd = stableEnd;
@@ -43,18 +45,18 @@ internal sealed partial class ReplicaCell
         published = new Published<ReplicaStatus>(Describe());
     }
 
-    /// <summary>Any thread, without the gate.</summary>
+    /// <summary>The current status. Thread-safe and lock-free.</summary>
     public ReplicaStatus Status => published.Read();
 
-    /// <summary>See <see cref="PartitionReplica.IsSettled"/>. Any thread.</summary>
+    /// <summary>See <see cref="PartitionReplica.IsSettled"/>. Thread-safe.</summary>
     public bool IsSettled => isSettled;
 
     public NodeId Self => replica.Self;
 
-    /// <summary>For the simulator, between steps. Nothing of the product asks for it.</summary>
+    /// <summary>For inspection by the simulator only.</summary>
     public PartitionReplica Replica => replica;
 
-    /// <summary>This node leads from now on, or under a new epoch. The log is durable up to its end.</summary>
+    /// <summary>Starts leading, or continues in a new epoch. The whole log must be durable.</summary>
     public ReplicaEffects Lead(PartitionView view, Offset logEnd, TimeSpan now)
     {
         lock (gate)
@@ -64,7 +66,7 @@ internal sealed partial class ReplicaCell
         }
     }
 
-    /// <summary>Another view under the same leadership of this node.</summary>
+    /// <summary>Applies a metadata change within the current leader epoch.</summary>
     public ReplicaEffects ChangeView(PartitionView view, TimeSpan now)
     {
         lock (gate)
@@ -75,8 +77,8 @@ internal sealed partial class ReplicaCell
         }
     }
 
-    /// <summary>Another node leads. What waits may still be committed there: its outcome is unknown.</summary>
-    /// <param name="durableEnd">Of the log before anything of it is cut.</param>
+    /// <summary>Starts following. Pending publishes get an unknown outcome, because the new leader may still commit them.</summary>
+    /// <param name="durableEnd">The durable end before any truncation.</param>
     public ReplicaEffects Follow(PartitionView view, Offset durableEnd, TimeSpan now, out FollowerStep step)
     {
         lock (gate)
@@ -89,8 +91,8 @@ internal sealed partial class ReplicaCell
         }
     }
 
-    /// <summary>Neither leads nor follows from now on.</summary>
-    /// <param name="why">What those are told who wait; null: who leads now.</param>
+    /// <summary>Stops leading and following.</summary>
+    /// <param name="why">The error detail for pending publishes; null names the current leader.</param>
     public void Stop(PartitionView view, string? why = null)
     {
         lock (gate)
@@ -101,8 +103,8 @@ internal sealed partial class ReplicaCell
         }
     }
 
-    /// <summary>The log grew; what is new is not durable yet.</summary>
-    /// <param name="ordered">Publishes in it that are to be answered, and repeats of older ones. Taken over: the list is empty afterwards.</param>
+    /// <summary>Records an append that is not yet durable.</summary>
+    /// <param name="ordered">The publishes to acknowledge, including duplicates. Ownership is transferred and the list is cleared.</param>
     public ReplicaEffects Appended(Offset logEnd, List<PublishOperation> ordered, TimeSpan now)
     {
         lock (gate)
@@ -118,7 +120,7 @@ internal sealed partial class ReplicaCell
         }
     }
 
-    /// <summary>The log is held up to there as the topic's flush mode demands.</summary>
+    /// <summary>Records that the log satisfies the topic's flush mode up to the offset.</summary>
     public ReplicaEffects BecameDurable(Offset durableEnd, TimeSpan now)
     {
         lock (gate)
@@ -127,18 +129,19 @@ internal sealed partial class ReplicaCell
         }
     }
 
-    /// <summary>The promise is durable.</summary>
+    /// <summary>Records a promised start that has been persisted.</summary>
     public ReplicaEffects Promise(Offset start)
     {
         lock (gate)
         {
             replica.PromiseStart(start);
             ReplicaEffects effects = Settle(moved: false);
-            return replica.Role == ReplicaRole.Leader ? effects | ReplicaEffects.HasMoved : effects; // whether or not the start moved: followers are to promise the same
+            // Notify followers even if the log start is unchanged, because they must promise the same offset.
+            return replica.Role == ReplicaRole.Leader ? effects | ReplicaEffects.HasMoved : effects;
         }
     }
 
-    /// <summary>The log is about to be cut. Readers look again until <see cref="EndCut"/>, and the leader is not asked.</summary>
+    /// <summary>Marks the start of a truncation. Until <see cref="EndCut"/>, readers retry and no fetch is sent.</summary>
     public void BeginCut()
     {
         lock (gate)
@@ -148,7 +151,7 @@ internal sealed partial class ReplicaCell
         }
     }
 
-    /// <param name="end">Of the shorter log; null when it could not be cut.</param>
+    /// <param name="end">The new log end; null if the truncation failed.</param>
     public void EndCut(Offset? end)
     {
         lock (gate)
@@ -163,7 +166,7 @@ internal sealed partial class ReplicaCell
         }
     }
 
-    /// <summary>Time went by.</summary>
+    /// <summary>Runs time-based replication checks.</summary>
     public ReplicaEffects Tick(TimeSpan now)
     {
         lock (gate)
@@ -196,7 +199,7 @@ internal sealed partial class ReplicaCell
         }
     }
 
-    /// <summary>R10: why a publish that asks for all replicas cannot be committed now; null when it can.</summary>
+    /// <summary>Returns why an acks=all publish cannot commit now, or null if it can (R10).</summary>
     public string? WhyTooFewReplicas(TimeSpan now)
     {
         lock (gate)
@@ -215,7 +218,7 @@ internal sealed partial class ReplicaCell
         }
     }
 
-    /// <summary>The end of every step: makes known what it changed, and answers who waited for it.</summary>
+    /// <summary>Finishes every state change by publishing the status and completing satisfied publishes.</summary>
     private ReplicaEffects Settle(bool moved)
     {
         published.Write(Describe());
@@ -266,7 +269,9 @@ internal sealed partial class ReplicaCell
         Refuse(awaitingFlush, unknown);
     }
 
-    /// <summary>R10: written, and perhaps committed later; nobody can say when.</summary>
+    /// <summary>
+    /// Fails pending acks=all publishes if too few replicas are in sync (R10). They are appended and may still commit later.
+    /// </summary>
     private void GiveUpWithoutReplicas(TimeSpan now)
     {
         if (replica.Role == ReplicaRole.Leader && awaitingCommit.Count > 0 && DescribeLack(now) is { } why)

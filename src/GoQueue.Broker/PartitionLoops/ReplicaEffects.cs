@@ -1,6 +1,6 @@
 namespace GoQueue.Broker.PartitionLoops;
 
-/// <summary>What whoever took a step of a <see cref="ReplicaCell"/> is to do after it, outside its gate.</summary>
+/// <summary>Actions that the caller must perform outside the lock after updating a <see cref="ReplicaCell"/>.</summary>
 [Flags]
 internal enum ReplicaEffects
 {
@@ -9,6 +9,6 @@ internal enum ReplicaEffects
     /// <summary>The high watermark or the start moved: wake the readers and the sessions of followers.</summary>
     HasMoved = 1,
 
-    /// <summary>A change of the in-sync set is to be brought before the metadata quorum (<see cref="ReplicaCell.TakeProposal"/>).</summary>
+    /// <summary>An ISR change must be proposed to the metadata quorum (<see cref="ReplicaCell.TakeProposal"/>).</summary>
     HasProposal = 2,
 }

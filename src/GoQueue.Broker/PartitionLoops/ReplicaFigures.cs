@@ -1,4 +1,4 @@
 namespace GoQueue.Broker.PartitionLoops;
 
-/// <summary>Figures of one replica for the metrics.</summary>
+/// <summary>One replica's statistics, for metrics.</summary>
 internal readonly record struct ReplicaFigures(bool Leads, bool IsUnderReplicated, bool IsBlocked, int InSync, long LargestLag);

@@ -3,51 +3,55 @@ using GoQueue.Replication;
 
 namespace GoQueue.Broker.PartitionLoops;
 
-/// <summary>What a replica makes known of itself: all of it as it was after one and the same step.</summary>
+/// <summary>A consistent snapshot of a replica's state.</summary>
 internal readonly record struct ReplicaStatus
 {
     public required ReplicaRole Role { get; init; }
 
-    /// <summary>The metadata it acts on.</summary>
+    /// <summary>The partition metadata that the replica has applied.</summary>
     public required PartitionView View { get; init; }
 
-    /// <summary>Why publishes, and reads that do not go to followers, are refused; none while this replica leads.</summary>
+    /// <summary>The error for publishes and leader-only reads; None on the leader.</summary>
     public required Error WhyNotLeading { get; init; }
 
-    /// <summary>Everything that was appended, durable or not: what followers may be sent.</summary>
+    /// <summary>The log end offset, including data that is not yet durable. Followers may fetch up to here.</summary>
     public required Offset LogEnd { get; init; }
 
-    /// <summary>Everything below is held as the topic's flush mode demands.</summary>
+    /// <summary>All records below this offset satisfy the topic's flush mode.</summary>
     public required Offset DurableEnd { get; init; }
 
     /// <summary>Everything below is committed.</summary>
     public required Offset HighWatermark { get; init; }
 
-    /// <summary>Everything below may be read: the high watermark, but for a deliberate bug.</summary>
+    /// <summary>The end of the readable range. Equals the high watermark unless a test injects a bug.</summary>
     public required Offset ReadableEnd { get; init; }
 
-    /// <summary>Everything below may be read by those who see committed messages only: no transaction is open there (docs/rules.md RC1).</summary>
+    /// <summary>
+    /// The last stable offset, which limits read-committed consumers. No transaction is open below it (docs/rules.md RC1).
+    /// </summary>
     public required Offset StableEnd { get; init; }
 
-    /// <summary>False: a new leader that does not know yet what was exposed before it (R8), or not a leader.</summary>
+    /// <summary>False on a non-leader, and on a new leader that does not yet know how much its predecessor exposed (R8).</summary>
     public required bool KnowsEnd { get; init; }
 
-    /// <summary>Where the partition begins, as far as is known here; it is there or higher.</summary>
+    /// <summary>The locally known log start offset. The true value may be higher.</summary>
     public required Offset LogStart { get; init; }
 
-    /// <summary>False: a new leader that does not know yet which start the one before it told (ADR 0017), or not a leader.</summary>
+    /// <summary>
+    /// False on a non-leader, and on a new leader that does not yet know the log start that its predecessor reported (ADR 0017).
+    /// </summary>
     public required bool KnowsStart { get; init; }
 
-    /// <summary>What this replica as a leader does not go behind.</summary>
+    /// <summary>The lowest log start offset that this replica would report as leader.</summary>
     public required Offset PromisedStart { get; init; }
 
-    /// <summary>A follower's next promise; none when there is nothing to do.</summary>
+    /// <summary>The start that this follower must promise next, or None.</summary>
     public required Offset DuePromise { get; init; }
 
-    /// <summary>Odd while the log is being cut: what is read then may be of two histories, and its epochs do not fit its end.</summary>
+    /// <summary>Odd during truncation, when a read may mix old and new records and the epochs may not match the log end.</summary>
     public required int Cuts { get; init; }
 
-    /// <summary>Of the leadership it leads or follows.</summary>
+    /// <summary>The current leader epoch, in either role.</summary>
     public LeaderEpoch Epoch => View.LeaderEpoch;
 
     /// <summary>None while this replica does not lead.</summary>

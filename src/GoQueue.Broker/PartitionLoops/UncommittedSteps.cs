@@ -5,16 +5,20 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.PartitionLoops;
 
-/// <summary>Batches of a traced topic between their append and their commit, so that their times are told when it is certain that they stay. Made when the first one is traced.</summary>
+/// <summary>
+/// Holds a traced topic's events from append until commit, so that only committed batches are recorded. Created for the first traced batch.
+/// </summary>
 internal sealed class UncommittedSteps(TopicPartition partition, TraceNotes notes)
 {
-    /// <summary>A partition that commits nothing takes no publishes for long.</summary>
+    /// <summary>Rarely reached, because a partition that cannot commit soon stops accepting publishes.</summary>
     private const int MaxWaiting = 20_000;
 
-    /// <summary>Up to this share, in millionths, what is told of a message is copied out of its batch while that is at hand. Of more, whole batches are read again later.</summary>
+    /// <summary>
+    /// Up to this sampling rate, in millionths, message details are copied at append time. At higher rates, whole batches are reread later.
+    /// </summary>
     private const int MaxCopied = TraceSampling.All / 20;
 
-    /// <summary>Its bytes stand in every plain batch with a message that may be flagged, and in few others.</summary>
+    /// <summary>A cheap filter: every uncompressed batch with a flagged message contains these bytes, and few others do.</summary>
     private static ReadOnlySpan<byte> TraceParent => "traceparent"u8;
 
     private readonly Lock gate = new();
@@ -32,7 +36,7 @@ internal sealed class UncommittedSteps(TopicPartition partition, TraceNotes note
         }
     }
 
-    /// <summary>Inside a turn, before the batches can be committed.</summary>
+    /// <summary>Adds a group's batches. Call on the partition loop before they can commit.</summary>
     public void Add(IReadOnlyList<PublishOperation> group, TopicSettings topic)
     {
         lock (gate)
@@ -66,7 +70,7 @@ internal sealed class UncommittedSteps(TopicPartition partition, TraceNotes note
         }
     }
 
-    /// <summary>Inside a turn: everything before the offset is on the device, or as near to it as the topic asks.</summary>
+    /// <summary>Records when the log satisfied the flush mode up to the offset. Call on the partition loop.</summary>
     public void Flushed(Offset end)
     {
         lock (gate)
@@ -78,7 +82,7 @@ internal sealed class UncommittedSteps(TopicPartition partition, TraceNotes note
         }
     }
 
-    /// <summary>Any thread: everything before the offset is committed.</summary>
+    /// <summary>Emits the events for batches committed below the offset. Thread-safe.</summary>
     public void Committed(Offset end)
     {
         lock (gate)
@@ -107,7 +111,7 @@ internal sealed class UncommittedSteps(TopicPartition partition, TraceNotes note
         }
     }
 
-    /// <summary>This node leads no longer: whoever does knows what stays.</summary>
+    /// <summary>Discards pending events after losing leadership, because only the new leader knows which batches survive.</summary>
     public void Clear()
     {
         lock (gate)
@@ -129,7 +133,7 @@ internal sealed class UncommittedSteps(TopicPartition partition, TraceNotes note
         }
     }
 
-    /// <param name="Bytes">Of the batch.</param>
+    /// <param name="Bytes">The batch size.</param>
     private readonly record struct Appended(Offset First, int Count, int Bytes, UnixMillis ReceivedAt)
     {
         /// <summary>Null when the messages are to be read again.</summary>

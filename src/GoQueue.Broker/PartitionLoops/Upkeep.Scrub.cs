@@ -4,14 +4,14 @@ using GoQueue.Storage;
 
 namespace GoQueue.Broker.PartitionLoops;
 
-/// <content>The scrub: reads as readers do; what it finds is acted upon as what they find.</content>
+/// <content>Scrubbing. Corruption is detected and handled as in a normal read.</content>
 internal sealed partial class Upkeep
 {
     /// <summary>
-    /// Verifies the segments that are due now, one after the other, no faster than told. Ends early when the log is closed. Each once, however long it takes: what it verified counts as
-    /// of its beginning.
+    /// Verifies the due segments sequentially, within the rate limit. Stops early if the log closes. Each segment is verified once per pass
+    /// and stamped with the pass's start time.
     /// </summary>
-    /// <exception cref="IOException">The disk failed under a read.</exception>
+    /// <exception cref="IOException">A disk read failed.</exception>
     public async Task ScrubAsync(long bytesPerSecond, TimeSpan interval, CancellationToken cancellationToken)
     {
         UnixMillis began = UnixMillis.From(environment.Time);
@@ -25,12 +25,12 @@ internal sealed partial class Upkeep
                 if (step.IsDamaged)
                 {
                     Log.ScrubFoundDamage(environment.Logger, partition, position.Segment, log.DamagedAt);
-                    return; // the replica is replaced, or is the last one and stays as it is
+                    return; // the replica will be rebuilt, unless it is the last copy
                 }
 
                 if (step is { Rest: null, Bytes: 0 })
                 {
-                    return; // the log changed under it, or is closed: another round
+                    return; // the log changed or closed; retry in the next pass
                 }
 
                 at = step.Rest;

@@ -8,12 +8,12 @@ using GoQueue.Storage.Directories;
 namespace GoQueue.Broker.PartitionLoops;
 
 /// <summary>
-/// Long work on one partition's log that goes on beside its turns, in steps with pauses: compaction here, verification in the other file. Only the swap of a finished segment is a
-/// command in a turn.
+/// Compacts and scrubs one partition's log in rate-limited background steps. Only the swap of a finished segment runs on the partition
+/// loop.
 /// </summary>
 internal sealed partial class Upkeep(TopicPartition partition, PartitionLog log, PartitionFold fold, ReplicaCell cell, Door door, BrokerEnvironment environment)
 {
-    /// <summary>Bytes read, and rewritten, between two pauses.</summary>
+    /// <summary>Bytes read or rewritten per step.</summary>
     private const int StepBytes = 1 << 20;
 
     private readonly LogCleaner cleaner = new(log, new LogCleanerOptions());
@@ -42,7 +42,7 @@ internal sealed partial class Upkeep(TopicPartition partition, PartitionLog log,
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
-            // the partition closes; who goes round the partitions goes on with the others
+            // The partition is closing; the caller continues with the next one.
         }
         finally
         {
@@ -53,7 +53,7 @@ internal sealed partial class Upkeep(TopicPartition partition, PartitionLog log,
         }
     }
 
-    /// <summary>Ends a compaction that is under way, before the log is closed. Idempotent.</summary>
+    /// <summary>Cancels any running compaction. Call before closing the log. Idempotent.</summary>
     public async Task StopAsync()
     {
         if (!stopping.IsCancellationRequested)
@@ -70,7 +70,7 @@ internal sealed partial class Upkeep(TopicPartition partition, PartitionLog log,
         long before = log.SizeBytes;
         bool hasWorked = false;
         UnixMillis now = UnixMillis.From(environment.Time);
-        Offset stable = cell.Status.StableEnd; // read before what was aborted
+        Offset stable = cell.Status.StableEnd; // must be read before the aborted transactions
         AbortedTransaction[] aborted = AbortedBatches.Between(fold.Transactions.Aborted, Offset.Zero, stable);
         CleanerStatus status = await environment.Readers.RunAsync(() => cleaner.TryBegin(WithoutIds(stable), now, (in batch) => AbortedBatches.Contains(aborted, batch)));
         while (!door.IsClosed && status is CleanerStatus.Working or CleanerStatus.ReadyToSwap)
@@ -97,8 +97,8 @@ internal sealed partial class Upkeep(TopicPartition partition, PartitionLog log,
         }
     }
 
-    /// <summary>Message ids that are remembered stay in the log: a replica that is built from it has to know them.</summary>
-    /// <param name="end">Read before: ids that come meanwhile lie behind it.</param>
+    /// <summary>Limits compaction so that records with live message ids stay in the log, where a rebuilding replica needs them.</summary>
+    /// <param name="end">Must be read before this call, so that concurrently added ids lie after it.</param>
     private Offset WithoutIds(Offset end)
     {
         Offset firstId = fold.State.MessageIds.FirstNeeded;
@@ -116,7 +116,7 @@ internal sealed partial class Upkeep(TopicPartition partition, PartitionLog log,
         }
         catch (DiskFullException full)
         {
-            Log.DiskFull(environment.Logger, full, partition); // the pass is given up and nothing is broken by it: a later round begins another
+            Log.DiskFull(environment.Logger, full, partition); // harmless; this pass is abandoned and a later one retries
         }
     }
 }

@@ -1,11 +1,13 @@
 namespace GoQueue.Broker.PartitionLoops;
 
 /// <summary>
-/// The partitions for which time has to pass: followers that are behind, messages that will be due, damage to report. The rounds that come several times a second look at these and not at all
-/// of a node, of which thousands may be idle. A partition adds itself wherever its state changes (<see cref="PartitionLoop.MustBeWatched"/>), and is left out when a round finds nothing any more.
+/// Tracks the partitions that need periodic ticks, such as those with lagging followers, delayed messages or unreported corruption.
+/// Frequent loops visit only these, not thousands of idle partitions. A partition adds itself when its state changes
+/// (<see cref="PartitionLoop.MustBeWatched"/>) and is removed when found idle.
 /// </summary>
 /// <remarks>
-/// None is forgotten. 1. A round finds a partition idle. 2. It changes, and is not added, because it is still here. 3. The round takes it out. So the round looks once more, after it took it out.
+/// A partition can change after it is found idle but before it is removed, and then does not add itself. It is therefore checked again
+/// after removal.
 /// </remarks>
 internal sealed class WatchedPartitions
 {
@@ -13,7 +15,7 @@ internal sealed class WatchedPartitions
     private readonly HashSet<PartitionLoop> watched = [];
     private PartitionLoop[]? sorted;
 
-    /// <summary>Any thread.</summary>
+    /// <summary>Thread-safe.</summary>
     public void Add(PartitionLoop partition)
     {
         if (!Interlocked.Exchange(ref partition.IsWatched, true))
@@ -26,7 +28,7 @@ internal sealed class WatchedPartitions
         }
     }
 
-    /// <summary>By id, because others may see the order of what is done for them. Any thread.</summary>
+    /// <summary>Returns the watched partitions sorted by id, because the processing order is observable. Thread-safe.</summary>
     public IReadOnlyList<PartitionLoop> InOrder()
     {
         PartitionLoop[] known;

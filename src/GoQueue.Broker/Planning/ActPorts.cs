@@ -5,6 +5,6 @@ using GoQueue.Metadata;
 
 namespace GoQueue.Broker.Planning;
 
-/// <summary>What an act of an admin is done by: the cluster's own ports, or those of a copy of its metadata.</summary>
-/// <param name="Image">What the act is chosen by.</param>
+/// <summary>The services that an admin operation uses, backed by the live metadata or by a dry-run copy.</summary>
+/// <param name="Image">The metadata on which the operation is based.</param>
 public sealed record ActPorts(MetadataImage Image, IClusterRequests Cluster, ISchemaRequests Schemas, ITopicRequests Topics);

@@ -4,7 +4,10 @@ using GoQueue.Metadata.Commands;
 
 namespace GoQueue.Broker.Planning;
 
-/// <summary>The metadata log for an act that was chosen by one version: its first decision is refused when the metadata has another one by then. What follows belongs to the same act.</summary>
+/// <summary>
+/// Adds optimistic concurrency to an admin operation. Its first command is rejected if the metadata version has changed; later commands are
+/// not checked.
+/// </summary>
 internal sealed class BasedLog(IMetadataLog log, long version) : IMetadataLog
 {
     private bool hasBegun;

@@ -6,24 +6,26 @@ using GoQueue.Metadata.Quorum;
 namespace GoQueue.Broker.Planning;
 
 /// <summary>
-/// Acts of admins on the metadata, shown before they are done. A plan is what the act itself makes of a copy of the metadata, so it cannot say anything else than what is done by it. No node keeps plans:
-/// whoever asks for one to be done sends back what it is known by, and any node compares.
+/// Provides dry run and apply for admin operations. A plan is produced by running the operation on a copy of the metadata, so it matches
+/// the real effect. Plans are not stored: the client sends back the plan's identifier, which any node can verify.
 /// </summary>
-/// <param name="catchUp">Returns when this node has what was decided before; an error when it cannot tell.</param>
-/// <param name="portsOn">Makes the ports of acts on a log and a quorum.</param>
+/// <param name="catchUp">Waits until the local metadata is current, or returns an error.</param>
+/// <param name="portsOn">Creates the services for a given log and quorum.</param>
 public sealed class PlannedActs(IMetadataLog metadata, IMetadataQuorum quorum, Func<CancellationToken, ValueTask<Error?>> catchUp, Func<IMetadataLog, IMetadataQuorum, ActPorts> portsOn)
 {
-    /// <summary>Each is lost to a change of somebody else's.</summary>
+    /// <summary>Maximum attempts when concurrent changes conflict.</summary>
     private const int MaxTries = 20;
 
-    /// <summary>What the act would change; nothing is changed. Codes: those of the act, MetadataUnavailable.</summary>
-    /// <param name="act">Null when it is done.</param>
+    /// <summary>
+    /// Returns the changes that the operation would make, without applying them. Errors: the operation's, MetadataUnavailable.
+    /// </summary>
+    /// <param name="act">The operation; returns null on success.</param>
     public async ValueTask<Result<IReadOnlyList<PlannedChange>>> TryAsync(Func<ActPorts, ValueTask<Error?>> act, CancellationToken cancellationToken) =>
         await catchUp(cancellationToken) is { } unsure ? unsure : await TryAsync(metadata.Image, act);
 
     /// <summary>
-    /// Does it when it still changes what <paramref name="isMeant"/> agrees with, and nothing otherwise; also when others change the same at this moment. Null when it is done. Codes: those of the act,
-    /// PreconditionFailed, MetadataUnavailable.
+    /// Applies the operation only if <paramref name="isMeant"/> accepts its current plan, even under concurrent changes. Returns null on
+    /// success. Errors: the operation's, PreconditionFailed, MetadataUnavailable.
     /// </summary>
     public async ValueTask<Error?> DoAsync(Func<ActPorts, ValueTask<Error?>> act, Func<IReadOnlyList<PlannedChange>, Error?> isMeant, CancellationToken cancellationToken)
     {

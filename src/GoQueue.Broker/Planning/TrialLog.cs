@@ -4,7 +4,7 @@ using GoQueue.Metadata.Commands;
 
 namespace GoQueue.Broker.Planning;
 
-/// <summary>Decides on a copy of an image, for nobody else: what it shows afterwards is what would come of the same decisions.</summary>
+/// <summary>A metadata log for dry runs, which applies commands to a private copy of an image.</summary>
 internal sealed class TrialLog(MetadataImage image) : IMetadataLog
 {
     private readonly MetadataState copy = MetadataState.CopyOf(image);
@@ -13,7 +13,7 @@ internal sealed class TrialLog(MetadataImage image) : IMetadataLog
 
     public ValueTask<Result<MetadataOutcome>> ProposeAsync(MetadataCommand command, CancellationToken cancellationToken) => new(copy.Apply(command, copy.Image.Version));
 
-    /// <summary>Nobody else decides here, so there is nothing to wait for.</summary>
+    /// <summary>Returns immediately, because the copy has no other writers.</summary>
     public ValueTask<MetadataImage> WaitForChangeAsync(long seenVersion, CancellationToken cancellationToken) => new(copy.Image);
 
     public ValueTask DisposeAsync() => default;

@@ -4,7 +4,7 @@ using GoQueue.Metadata.Quorum;
 
 namespace GoQueue.Broker.Planning;
 
-/// <summary>The quorum as it is, of which nothing changes: what is asked for is noted.</summary>
+/// <summary>A quorum for dry runs, which reads the real status but only records requested changes.</summary>
 internal sealed class TrialQuorum(IMetadataQuorum quorum) : IMetadataQuorum
 {
     public List<PlannedChange> Changes { get; } = [];

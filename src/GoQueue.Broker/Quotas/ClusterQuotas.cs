@@ -10,8 +10,9 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Broker.Quotas;
 
 /// <summary>
-/// Each subject has one node that counts for the whole cluster. Of rates, the others ask it for every batch or request of somebody who has a quota, and for nobody else's. Of what subjects have, every node
-/// tells it once a second what there is on it, and hears what there is in all. While it cannot be asked, a node lets its own share go and believes what it heard last. Any thread.
+/// Enforces cluster-wide quotas. Each subject has a home node that counts its usage. For rate quotas, nodes query the home node on every
+/// batch or request of a subject that has a quota. For held resources, each node reports its usage once a second and receives the total.
+/// While the home node is unreachable, a node allows its own share of a rate and uses the last known totals. Thread-safe.
 /// </summary>
 public sealed class ClusterQuotas : IQuotas
 {
@@ -113,7 +114,7 @@ public sealed class ClusterQuotas : IQuotas
 
     public long UsedBy(QuotaSubject subject, QuotaResource resource) => used.GetValueOrDefault((subject, resource));
 
-    /// <summary>Tells and hears once a second what subjects have, while there are quotas. Ends when cancelled.</summary>
+    /// <summary>Exchanges usage reports once a second while any quota exists. Runs until cancelled.</summary>
     /// <param name="connections">How many connections each subject has to this node.</param>
     public async Task RunAsync(Func<IReadOnlyDictionary<QuotaSubject, int>> connections, CancellationToken stopping)
     {
@@ -131,7 +132,7 @@ public sealed class ClusterQuotas : IQuotas
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
-            // the end of it is asked for
+            // Shutting down.
         }
     }
 
@@ -153,7 +154,7 @@ public sealed class ClusterQuotas : IQuotas
         stocks.Keep(image.Quotas);
     }
 
-    /// <summary>What is here of all that a quota limits and the metadata log does not count.</summary>
+    /// <summary>Lists the local usage of quota-limited resources that the metadata does not count.</summary>
     private IEnumerable<QuotaUse> ListUses(MetadataImage image)
     {
         IReadOnlyDictionary<QuotaSubject, int> connected = connections();
@@ -205,7 +206,7 @@ public sealed class ClusterQuotas : IQuotas
     private TimeSpan Count(QuotaCallKind kind, in QuotaUse use, long limit) =>
         kind == QuotaCallKind.Take ? buckets.Take(use.Subject, use.Resource, limit, use.Amount) : buckets.Spend(use.Subject, use.Resource, limit, use.Amount);
 
-    /// <summary>A number for each use; null when the node does not answer.</summary>
+    /// <summary>Calls the home node. Returns one value per usage entry, or null if the node does not respond.</summary>
     private async ValueTask<long[]?> AskAsync(QuotaCallKind kind, NodeId home, IReadOnlyList<QuotaUse> uses, CancellationToken cancellationToken)
     {
         QuotaCall call = new(kind, uses);
@@ -226,7 +227,9 @@ public sealed class ClusterQuotas : IQuotas
         }
     }
 
-    /// <summary>The same on all nodes with the same image; another one when it goes.</summary>
+    /// <summary>
+    /// Selects a subject's home node by rendezvous hashing. All nodes with the same image agree, and the choice moves if that node leaves.
+    /// </summary>
     internal NodeId HomeOf(MetadataImage image, QuotaSubject subject)
     {
         NodeId home = self;
@@ -248,7 +251,7 @@ public sealed class ClusterQuotas : IQuotas
         QuotaRegistry quotas = metadata.Image.Quotas;
         foreach (QuotaUse use in call.Uses)
         {
-            long limit = quotas.Of(use.Subject).LimitOf(use.Resource); // none: this node has heard that it was taken away, or not yet that there is one
+            long limit = quotas.Of(use.Subject).LimitOf(use.Resource); // 0 if the quota was removed or is not known here yet
             yield return limit == 0 ? call.Kind == QuotaCallKind.Report ? use.Amount : 0
                 : call.Kind != QuotaCallKind.Report ? Count(call.Kind, use, limit).Ticks
                 : use.Resource.IsRate() ? buckets.UsedBy(use.Subject, use.Resource)

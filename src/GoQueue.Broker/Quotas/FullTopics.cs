@@ -6,17 +6,17 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Quotas;
 
-/// <summary>Topics whose tenant, or who made them, has as much as he may: a publish costs a look whether there are any. Any thread.</summary>
+/// <summary>Topics whose tenant or creator has reached a quota. Thread-safe. When the set is empty, a publish pays for one check.</summary>
 internal sealed class FullTopics
 {
     private volatile FrozenDictionary<TopicId, Error> stored = FrozenDictionary<TopicId, Error>.Empty;
     private volatile FrozenDictionary<TopicId, Error> storedExceptDeadLetters = FrozenDictionary<TopicId, Error>.Empty;
     private volatile FrozenDictionary<TopicId, Error> delayed = FrozenDictionary<TopicId, Error>.Empty;
 
-    /// <summary>Null when the topic takes more. Code: QuotaExceeded.</summary>
+    /// <summary>Returns null if the topic accepts more data, otherwise QuotaExceeded.</summary>
     public Error? Refuse(TopicId topic) => Find(stored, topic);
 
-    /// <summary>The same for messages that wait for their time.</summary>
+    /// <summary>Returns null if the topic accepts more delayed messages, otherwise QuotaExceeded.</summary>
     public Error? RefuseDelayed(TopicId topic) => Find(stored, topic) ?? Find(delayed, topic);
 
     /// <summary>
@@ -25,7 +25,7 @@ internal sealed class FullTopics
     /// </summary>
     public Error? CheckBeforeRegistration(TopicId topic) => Find(storedExceptDeadLetters, topic);
 
-    /// <param name="usedBy">What somebody has in the whole cluster.</param>
+    /// <param name="usedBy">Returns a subject's cluster-wide usage.</param>
     public void Update(MetadataImage image, Func<QuotaSubject, QuotaResource, long> usedBy)
     {
         stored = Find(image, QuotaResource.StoredBytes, usedBy);

@@ -8,20 +8,25 @@ namespace GoQueue.Broker.Quotas;
 /// <summary>What one subject uses of one resource.</summary>
 internal readonly record struct QuotaUse(QuotaSubject Subject, QuotaResource Resource, long Amount);
 
-/// <summary>What a node tells the one that counts. Numbers are part of the peer protocol.</summary>
+/// <summary>The kind of a request to a subject's home node. The values are part of the peer protocol.</summary>
 internal enum QuotaCallKind : byte
 {
-    /// <summary>About to be done; answered with how long it has to wait, and not counted beyond <see cref="IQuotas.MaxWait"/>. In ticks of 100 ns.</summary>
+    /// <summary>
+    /// Charges upcoming work and returns its delay in ticks of 100 ns. Nothing is charged if the delay exceeds
+    /// <see cref="IQuotas.MaxWait"/>.
+    /// </summary>
     Take = 1,
 
-    /// <summary>Done already; answered with how long the next has to wait.</summary>
+    /// <summary>Charges completed work and returns the delay for the next request.</summary>
     Spend = 2,
 
-    /// <summary>What a node has, in the place of what it said before; answered with what all have. Of rates only the answer counts.</summary>
+    /// <summary>Replaces the sender's reported usage and returns the cluster total. For rates, only the response matters.</summary>
     Report = 3,
 }
 
-/// <summary>A call of the kind <see cref="Core.Peers.PeerMessageKind.QuotaUse"/>, with a number for each use as the answer (docs/internals/forwarding.md).</summary>
+/// <summary>
+/// A <see cref="Core.Peers.PeerMessageKind.QuotaUse"/> request. The response has one number per usage entry (docs/internals/forwarding.md).
+/// </summary>
 internal sealed record QuotaCall(QuotaCallKind Kind, IReadOnlyList<QuotaUse> Uses)
 {
     private const int SmallestUse = 12;
@@ -43,7 +48,7 @@ internal sealed record QuotaCall(QuotaCallKind Kind, IReadOnlyList<QuotaUse> Use
         return SharedBuffer.CopyOf(to.WrittenSpan);
     }
 
-    /// <summary>Null when the bytes are none.</summary>
+    /// <summary>Parses a request. Returns null if it is malformed.</summary>
     public static QuotaCall? Read(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);
@@ -68,7 +73,7 @@ internal sealed record QuotaCall(QuotaCallKind Kind, IReadOnlyList<QuotaUse> Use
         return SharedBuffer.CopyOf(to.WrittenSpan);
     }
 
-    /// <summary>Null when it is no answer to this call.</summary>
+    /// <summary>Parses the response. Returns null if it does not match this request.</summary>
     public long[]? ReadAnswer(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);

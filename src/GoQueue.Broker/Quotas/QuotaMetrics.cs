@@ -3,7 +3,7 @@ using GoQueue.Metadata.Tenants;
 
 namespace GoQueue.Broker.Quotas;
 
-/// <summary>Instruments of quotas. Who exceeds them is in `goqueue tenant usage`: names are no labels.</summary>
+/// <summary>Quota metrics. Subject names are not labels; <c>goqueue tenant usage</c> shows which subjects exceed a quota.</summary>
 internal sealed class QuotaMetrics : IDisposable
 {
     private readonly Meter meter;

@@ -3,7 +3,8 @@ using GoQueue.Metadata.Tenants;
 namespace GoQueue.Broker.Quotas;
 
 /// <summary>
-/// For each subject and rate the time until which what it did is paid for. Who has been quiet may do the work of a second at once. The limiters of .NET have no clock that tests can turn, and no debts. Any thread.
+/// A rate limiter that tracks, per subject and rate, the time at which past usage is paid off. An idle subject may burst one second's
+/// worth. The .NET rate limiters support neither a test clock nor debt. Thread-safe.
 /// </summary>
 internal sealed class RateBuckets(TimeProvider time)
 {
@@ -16,7 +17,7 @@ internal sealed class RateBuckets(TimeProvider time)
 
     private TimeSpan Now => time.GetElapsedTime(began);
 
-    /// <summary>How long it has to wait; beyond <see cref="IQuotas.MaxWait"/> it is not counted.</summary>
+    /// <summary>Returns the throttle delay, and charges the amount unless the delay exceeds <see cref="IQuotas.MaxWait"/>.</summary>
     public TimeSpan Take(QuotaSubject subject, QuotaResource rate, long perSecond, long amount)
     {
         lock (gate)
@@ -31,7 +32,7 @@ internal sealed class RateBuckets(TimeProvider time)
         }
     }
 
-    /// <summary>Counts it in any case; how long the next has to wait.</summary>
+    /// <summary>Charges the amount unconditionally and returns the delay for the next request.</summary>
     public TimeSpan Spend(QuotaSubject subject, QuotaResource rate, long perSecond, long amount)
     {
         lock (gate)
@@ -79,8 +80,8 @@ internal sealed class RateBuckets(TimeProvider time)
         };
     }
 
-    /// <param name="Amount">In this second.</param>
-    /// <param name="Before">In the one before.</param>
+    /// <param name="Amount">Usage in the current second.</param>
+    /// <param name="Before">Usage in the previous second.</param>
     private readonly record struct Bucket(TimeSpan PaidUntil, long Second, long Amount, long Before)
     {
         public Bucket In(long second) => second == Second ? this : this with { Second = second, Amount = 0, Before = second == Second + 1 ? Amount : 0 };

@@ -3,7 +3,7 @@ using GoQueue.Metadata.Tenants;
 
 namespace GoQueue.Broker.Quotas;
 
-/// <summary>What each node says that subjects have there, and so what they have together. A node that says nothing any more has nothing. Any thread.</summary>
+/// <summary>Sums the usage that each node reports per subject. A node's usage expires when it stops reporting. Thread-safe.</summary>
 internal sealed class ReportedStocks(TimeProvider time)
 {
     private static readonly TimeSpan Kept = TimeSpan.FromSeconds(10);
@@ -11,8 +11,8 @@ internal sealed class ReportedStocks(TimeProvider time)
     private readonly Lock gate = new();
     private readonly Dictionary<(QuotaSubject Subject, QuotaResource Resource), Dictionary<NodeId, (long Amount, long At)>> stocks = [];
 
-    /// <summary>Takes the place of what the node said before.</summary>
-    /// <returns>What all nodes have together.</returns>
+    /// <summary>Replaces the node's previous report.</summary>
+    /// <returns>The total across all nodes.</returns>
     public long Report(NodeId node, QuotaSubject subject, QuotaResource resource, long amount)
     {
         lock (gate)
@@ -32,7 +32,7 @@ internal sealed class ReportedStocks(TimeProvider time)
         }
     }
 
-    /// <summary>Forgets those that have no quota any more.</summary>
+    /// <summary>Removes the entries whose quota no longer exists.</summary>
     public void Keep(QuotaRegistry quotas)
     {
         lock (gate)

@@ -1,15 +1,17 @@
 namespace GoQueue.Broker.Quotas;
 
 /// <summary>
-/// Whether several tenants write to the disk of this node. Then large writes are flushed in pieces: a flush waits for all that is on its way to the disk, so that of a small batch would take as long as that
-/// of the largest. Any thread; costs a comparison for each write.
+/// Detects when several tenants write to this node's disk, so that large writes can be flushed in chunks. An fsync waits for all in-flight
+/// writes, so a small batch would otherwise take as long as the largest. Thread-safe; costs one comparison per write.
 /// </summary>
 public sealed class WritingTenants(TimeProvider time)
 {
-    /// <summary>For so long after another one has written, a tenant is not alone.</summary>
+    /// <summary>How long the disk counts as shared after a different tenant has written.</summary>
     public static readonly TimeSpan Memory = TimeSpan.FromSeconds(1);
 
-    /// <summary>A flush of so much takes hardly longer than that of a single message, and one of eight times as much takes four times as long.</summary>
+    /// <summary>
+    /// The chunk size. Its fsync is barely slower than a single message's; eight times this size takes four times as long.
+    /// </summary>
     public const int PieceBytes = 64 << 10;
 
     private volatile string? latest;
@@ -17,7 +19,7 @@ public sealed class WritingTenants(TimeProvider time)
 
     public bool AreSeveral => time.GetTimestamp() < Volatile.Read(ref severalUntil);
 
-    /// <summary>A tenant is about to write.</summary>
+    /// <summary>Records that a tenant is about to write.</summary>
     /// <returns>How many bytes it may write between two flushes.</returns>
     public int Note(string writing)
     {

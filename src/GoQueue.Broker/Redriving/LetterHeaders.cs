@@ -6,15 +6,15 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Broker.Redriving;
 
-/// <summary>What the headers of a dead letter say of it.</summary>
-/// <param name="Reason">Why it was given up.</param>
-/// <param name="Group">By whom.</param>
-/// <param name="Source">The topic that it came from; null when it does not say.</param>
-/// <param name="SourcePartition">-1 when it does not say.</param>
-/// <param name="Redrives">How often it was sent again before.</param>
+/// <summary>The parsed headers of a dead-lettered message.</summary>
+/// <param name="Reason">Why the message was dead-lettered.</param>
+/// <param name="Group">The consumer group that dead-lettered it.</param>
+/// <param name="Source">The source topic; null if absent.</param>
+/// <param name="SourcePartition">The source partition; -1 if absent.</param>
+/// <param name="Redrives">How many times the message has been redriven.</param>
 public readonly record struct LetterHeaders(string Reason, string Group, string? Source, int SourcePartition, int Redrives)
 {
-    /// <summary>What the broker adds to a letter begins with this.</summary>
+    /// <summary>The prefix of the headers that the broker adds when dead-lettering.</summary>
     private const string Added = "goqueue-dlq-";
 
     private const string RedrivesName = "goqueue-redrives";
@@ -22,15 +22,15 @@ public readonly record struct LetterHeaders(string Reason, string Group, string?
 
     public static LetterHeaders Of(in Record letter)
     {
-        string[] source = TextOf(letter, "goqueue-dlq-source"u8).Split('/'); // topic/partition/offset, and the topic may have the name of a tenant before it
+        string[] source = TextOf(letter, "goqueue-dlq-source"u8).Split('/'); // topic/partition/offset; the topic may have a tenant prefix
         bool isSaid = source.Length >= 3 && int.TryParse(source[^2], NumberStyles.None, CultureInfo.InvariantCulture, out _);
         return new LetterHeaders(
             TextOf(letter, "goqueue-dlq-reason"u8), TextOf(letter, "goqueue-dlq-group"u8), isSaid ? string.Join('/', source[..^2]) : null, isSaid ? int.Parse(source[^2], CultureInfo.InvariantCulture) : -1,
             letter.Headers.TryGetLast("goqueue-redrives"u8, out RecordHeaderView redrives) && Utf8Parser.TryParse(redrives.Value, out int count, out _) ? Math.Max(0, count) : 0);
     }
 
-    /// <summary>Those of the message when it is sent again: without what says that it was dead, and counted.</summary>
-    /// <param name="place">Of the letter, as topic/partition/offset: so traces show one life.</param>
+    /// <summary>Returns the headers for the redriven message: removes the dead-letter headers and increments the redrive count.</summary>
+    /// <param name="place">The dead-lettered message as topic/partition/offset, which links both messages into one trace.</param>
     public RecordHeader[] ToSend(in Record letter, string place)
     {
         List<RecordHeader> headers = [];

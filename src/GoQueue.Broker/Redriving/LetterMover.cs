@@ -11,13 +11,13 @@ using GoQueue.Metadata.Transactions;
 
 namespace GoQueue.Broker.Redriving;
 
-/// <summary>Stores letters again and is done with them, in one transaction: each is in exactly one place, whatever happens meanwhile.</summary>
-/// <param name="isDiscard">They are only done with.</param>
-/// <param name="transactionalId">Of the redrive: who begins with it fences whoever worked on it before.</param>
+/// <summary>Republishes and acknowledges dead-lettered messages in one transaction, so that no failure loses or duplicates one.</summary>
+/// <param name="isDiscard">Whether to acknowledge without republishing.</param>
+/// <param name="transactionalId">The redrive's transactional id, which fences its previous worker.</param>
 internal sealed class LetterMover(IPartitionRoutes partitions, IGroupRequests groups, ITransactionRequests transactions, DeliveryMetrics metrics, TimeProvider time, bool isDiscard, string transactionalId)
 {
-    /// <summary>All or none. Not to be cancelled.</summary>
-    /// <param name="group">Has the letters.</param>
+    /// <summary>Moves the messages atomically. Not cancellable.</summary>
+    /// <param name="group">The group that has leased the messages.</param>
     public async ValueTask<Error> MoveAsync(string group, IReadOnlyList<LetterToSend> letters)
     {
         SettleRequest done = new(group, Settlement.Acknowledge, [.. letters.Select(static letter => (Receipt?)letter.Letter)]);
@@ -96,10 +96,10 @@ internal sealed class LetterMover(IPartitionRoutes partitions, IGroupRequests gr
         (await partitions.PublishAsync(new PublishRequest(to, batch.Build(producer.Id, producer.Epoch, -1), Acks.All))).Error;
 }
 
-/// <summary>A letter as the message that it becomes again.</summary>
+/// <summary>A dead-lettered message prepared for republishing.</summary>
 internal sealed record LetterToSend(Receipt Letter, TopicImage Topic, PartitionIndex Partition, PriorityLane Lane, byte[]? Key, byte[]? Value, RecordHeader[] Headers)
 {
-    /// <param name="isBack">To where it came from: one without a key finds its partition again.</param>
+    /// <param name="isBack">Whether the target is the source topic. A keyless message then returns to its original partition.</param>
     public static LetterToSend Of(in Record letter, PriorityLane lane, Receipt receipt, TopicImage letters, TopicImage to, bool isBack)
     {
         LetterHeaders said = LetterHeaders.Of(letter);

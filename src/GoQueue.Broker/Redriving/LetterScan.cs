@@ -6,22 +6,25 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Redriving;
 
-/// <summary>Reads dead letters that are not done: the group of a dead-letter topic's own name is done with what was sent again. Takes nothing.</summary>
+/// <summary>
+/// Reads the dead-lettered messages that have not been redriven, without leasing them. Redriven messages are those settled by the group
+/// named after the dead-letter topic.
+/// </summary>
 public sealed class LetterScan(IPartitionRequests partitions, IGroupRequests groups, TimeProvider time)
 {
-    /// <summary>As lists show them; a redrive for one reason compares the same.</summary>
+    /// <summary>The length to which reasons are truncated, both for display and for filtering a redrive.</summary>
     public const int LongestReason = 500;
 
     private const int ReadBytes = 1 << 20;
 
-    /// <summary>Offsets that are asked about at one time.</summary>
+    /// <summary>The number of offsets per group state query.</summary>
     private const int Stretch = 10_000;
 
     public static string Shorten(string reason) => reason.Length <= LongestReason ? reason : reason[..LongestReason];
 
-    /// <summary>Every letter once, in order of partitions and offsets. Codes: those of reading.</summary>
-    /// <param name="ends">By partition: how far to look. Null: all that is there now.</param>
-    /// <param name="budget">It ends early after this time.</param>
+    /// <summary>Visits each message once, in partition and offset order. Errors: those of a fetch.</summary>
+    /// <param name="ends">The end offset per partition; null reads to the current end.</param>
+    /// <param name="budget">The time limit, after which the scan stops early.</param>
     public async ValueTask<Result<LettersRead>> ReadAsync(TopicImage letters, IReadOnlyList<long>? ends, TimeSpan budget, LetterVisitor visit, CancellationToken cancellationToken)
     {
         long started = time.GetTimestamp();
@@ -46,7 +49,8 @@ public sealed class LetterScan(IPartitionRequests partitions, IGroupRequests gro
                     return asked.Error;
                 }
 
-                GroupMessages done = asked.IsOk ? asked.Value : new GroupMessages(Offset.None, upTo, [], [], []); // nothing was ever sent again
+                // nothing has been redriven yet
+                GroupMessages done = asked.IsOk ? asked.Value : new GroupMessages(Offset.None, upTo, [], [], []);
                 if (done.Start < done.Known && await VisitAsync(place, Offset.Max(at, done.Start), done, visit, cancellationToken) is { Code: not ErrorCode.None } failed)
                 {
                     return failed;
@@ -69,7 +73,7 @@ public sealed class LetterScan(IPartitionRequests partitions, IGroupRequests gro
             using FetchResult read = await partitions.FetchAsync(new FetchRequest(place, at, ReadBytes, TimeSpan.Zero), cancellationToken);
             if (read.Error.Code == ErrorCode.OffsetOutOfRange || (read.IsOk && read.NextOffset <= at))
             {
-                break; // retention was quicker
+                break; // already deleted by retention
             }
 
             if (!read.IsOk)
@@ -112,6 +116,6 @@ public sealed class LetterScan(IPartitionRequests partitions, IGroupRequests gro
 
 public delegate void LetterVisitor(in Record letter, PartitionIndex partition);
 
-/// <param name="Ends">By partition: everything before it was looked at.</param>
-/// <param name="Unread">Offsets that were not looked at, because the time was over.</param>
+/// <param name="Ends">The offset that the scan reached in each partition.</param>
+/// <param name="Unread">The number of offsets not scanned because the time limit expired.</param>
 public sealed record LettersRead(IReadOnlyList<long> Ends, long Unread);

@@ -7,8 +7,8 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Redriving;
 
-/// <summary>Says of each letter whether it is sent again, and where to: the same for a plan and for what is done by it.</summary>
-/// <param name="mayGoTo">Names of topics.</param>
+/// <summary>Decides whether each dead-lettered message is redriven, and to which topic. Planning and execution share this logic.</summary>
+/// <param name="mayGoTo">Returns whether a topic name is a permitted target.</param>
 internal sealed class LetterSorter(ITopicRequests topics, TopicImage letters, RedriveChoice choice, Func<string, bool> mayGoTo)
 {
     private const int MaxTargets = 100;
@@ -17,7 +17,7 @@ internal sealed class LetterSorter(ITopicRequests topics, TopicImage letters, Re
     private readonly byte[]? key = choice.Key is null ? null : Encoding.UTF8.GetBytes(choice.Key);
     private readonly Dictionary<string, TopicImage?> targets = new(StringComparer.Ordinal);
 
-    /// <summary>How many were to be sent to each topic.</summary>
+    /// <summary>The number of selected messages per target topic.</summary>
     public Dictionary<string, long> Counts { get; } = new(StringComparer.Ordinal);
 
     public long Found => Counts.Values.Sum();
@@ -38,7 +38,7 @@ internal sealed class LetterSorter(ITopicRequests topics, TopicImage letters, Re
         TooOften += fate == LetterFate.TooOften ? 1 : 0;
     }
 
-    /// <param name="to">Null for one that stays.</param>
+    /// <param name="to">The target topic; null if the message is not redriven.</param>
     public LetterFate Sort(in Record letter, PartitionIndex partition, out TopicImage? to)
     {
         to = null;
@@ -73,7 +73,7 @@ internal sealed class LetterSorter(ITopicRequests topics, TopicImage letters, Re
     {
         if (choice.IsDiscard)
         {
-            return letters; // where they stay
+            return letters; // discarded messages have no other target
         }
 
         if ((choice.To ?? said.Source) is not { } name)
@@ -83,7 +83,7 @@ internal sealed class LetterSorter(ITopicRequests topics, TopicImage letters, Re
 
         if (choice.To is null && TenantName.Of(name) is null && TenantName.Of(letters.Name) is { } tenant)
         {
-            name = TenantName.PrefixOf(tenant) + name; // letters name it as their tenant does
+            name = TenantName.PrefixOf(tenant) + name; // the source header omits the tenant prefix
         }
 
         if (choice.To is null && TenantName.Of(name) != TenantName.Of(letters.Name))
@@ -101,17 +101,17 @@ internal sealed class LetterSorter(ITopicRequests topics, TopicImage letters, Re
     }
 }
 
-/// <summary>What becomes of a letter.</summary>
+/// <summary>The redrive decision for a dead-lettered message.</summary>
 internal enum LetterFate
 {
     Sent,
 
-    /// <summary>Stays: it came after somebody looked at them.</summary>
+    /// <summary>Skipped: it arrived after the plan was created.</summary>
     New,
 
-    /// <summary>Stays: not asked for, or with nowhere to go.</summary>
+    /// <summary>Skipped: it does not match the filter or has no valid target.</summary>
     Left,
 
-    /// <summary>Stays: sent again too often before.</summary>
+    /// <summary>Skipped: it has reached the redrive limit.</summary>
     TooOften,
 }

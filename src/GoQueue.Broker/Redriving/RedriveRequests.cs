@@ -8,10 +8,12 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Redriving;
 
-/// <summary>Plans redrives and changes what becomes of them. All that is known of one stands in the metadata, so any node answers, and any can do the work.</summary>
+/// <summary>
+/// Plans redrives and changes their state. All redrive state is in the metadata, so any node can serve requests or run the job.
+/// </summary>
 internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLog metadata, ITopicRequests topics, LetterScan scan) : IRedriveRequests
 {
-    /// <summary>Somebody waits for a plan. What it has not come to is for the next one.</summary>
+    /// <summary>Limits the planning scan, because a caller is waiting. Unscanned messages are left for a later plan.</summary>
     private static readonly TimeSpan LongestLook = TimeSpan.FromSeconds(10);
 
     private const int MaxTries = 20;
@@ -88,7 +90,7 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
             return known;
         }
 
-        // Another node may have made it a moment ago.
+        // Another node may have just created it.
         return await environment.CatchUpAsync(cancellationToken) is { } unsure ? unsure
             : Find(id) is { } found ? found
             : new Error(ErrorCode.UnknownJob, $"redrive {id} does not exist, or it has finished and its record has expired");
@@ -96,7 +98,7 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
 
     public IReadOnlyList<Redrive> List() => [.. metadata.Image.Jobs.Values.Reverse().Select(Redrive.Of).OfType<Redrive>()];
 
-    /// <summary>How many letters fit a plan now and are not sent. Codes: those of reading.</summary>
+    /// <summary>Counts the messages that match the plan and have not been redriven. Errors: those of a fetch.</summary>
     public async ValueTask<Result<long>> CountAsync(Redrive redrive, CancellationToken cancellationToken)
     {
         if (!metadata.Image.TryGetTopic(new TopicId(redrive.TopicId), out TopicImage? letters))
@@ -109,8 +111,8 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
         return read.IsOk ? sorter.Found : read.Error;
     }
 
-    /// <summary>Changes it as it is, however often others do meanwhile.</summary>
-    /// <param name="change">Null leaves it.</param>
+    /// <summary>Applies a change to the redrive's latest state, retrying on conflicts.</summary>
+    /// <param name="change">Returns the new state, or null for no change.</param>
     public async ValueTask<Result<Redrive>> ChangeAsync(long id, Func<Redrive, Redrive?> change, CancellationToken cancellationToken)
     {
         for (int tries = 1; ; tries++)

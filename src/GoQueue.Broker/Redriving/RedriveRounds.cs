@@ -12,8 +12,8 @@ using GoQueue.Metadata.Transactions;
 namespace GoQueue.Broker.Redriving;
 
 /// <summary>
-/// Works on the redrives whose letters are led here: on each one node, and on the next one when that dies or hands over. Two that both believe so do no harm, as the transactions of the
-/// later one fence those of the other.
+/// Runs the redrives for which this node leads the dead-letter topic's first partition. A job moves with that leadership. Two workers can
+/// safely overlap, because the later one's transactions fence the earlier one's.
 /// </summary>
 internal sealed class RedriveRounds(BrokerEnvironment environment, IMetadataLog metadata, RedriveRequests requests, ITopicRequests topics, IPartitionRoutes partitions, IGroupRequests groups, ITransactionRequests transactions)
 {
@@ -23,7 +23,7 @@ internal sealed class RedriveRounds(BrokerEnvironment environment, IMetadataLog 
 
     private TimeProvider Time => environment.Sessions ?? environment.Time;
 
-    /// <param name="ended">Told of each that is over, by the node that ended it.</param>
+    /// <param name="ended">Called for each redrive that finishes on this node.</param>
     public async Task RunAsync(Action<Redrive> ended, CancellationToken stopping)
     {
         bool isOpen = true;
@@ -35,7 +35,7 @@ internal sealed class RedriveRounds(BrokerEnvironment environment, IMetadataLog 
             }
             catch (OperationCanceledException) when (stopping.IsCancellationRequested)
             {
-                // the end is asked for
+                // Shutting down.
             }
             catch (Exception failure)
             {
@@ -47,7 +47,9 @@ internal sealed class RedriveRounds(BrokerEnvironment environment, IMetadataLog 
         await TaskWaiting.AllAsync(running.Values);
     }
 
-    /// <summary>Begins what is to be done here, and returns when there may be more. False when the metadata log is closed.</summary>
+    /// <summary>
+    /// Starts this node's redrives, then waits for a metadata change or the poll interval. Returns false if the metadata log is closed.
+    /// </summary>
     private async ValueTask<bool> LookAsync(Action<Redrive> ended, CancellationToken stopping)
     {
         MetadataImage image = metadata.Image;
@@ -76,7 +78,7 @@ internal sealed class RedriveRounds(BrokerEnvironment environment, IMetadataLog 
         }
     }
 
-    /// <summary>Never fails: what goes wrong is begun again with a later round.</summary>
+    /// <summary>Runs one redrive. Never throws; a later iteration restarts it after a failure.</summary>
     private async Task WorkAsync(Redrive redrive, TopicImage letters, Action<Redrive> ended, CancellationToken stopping)
     {
         try
@@ -90,7 +92,7 @@ internal sealed class RedriveRounds(BrokerEnvironment environment, IMetadataLog 
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
-            // the end is asked for
+            // Shutting down.
         }
         catch (Exception failure)
         {

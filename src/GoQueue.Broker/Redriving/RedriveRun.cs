@@ -8,23 +8,23 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Broker.Redriving;
 
 /// <summary>
-/// This node's work on a redrive, until it is over, paused, or for another node to do. Letters that stay are leased until then, so that they do not come again and again. How far it is follows
-/// from the letters that are left: nothing that only this node knew is missed when another one goes on.
+/// Executes a redrive until it finishes, is paused or moves to another node. Skipped messages stay leased meanwhile so that they are not
+/// redelivered. Progress is derived from the remaining messages, so another node can resume without local state.
 /// </summary>
 internal sealed class RedriveRun(Redrive redrive, TopicImage letters, RedriveRequests requests, ITopicRequests topics, IPartitionRoutes partitions, IGroupRequests groups, LetterMover mover, TimeProvider time)
 {
-    /// <summary>Letters of one transaction.</summary>
+    /// <summary>Maximum messages per transaction.</summary>
     private const int MaxTogether = 500;
 
     private const int MaxBytes = 4 << 20;
 
-    /// <summary>One consumer gets no more when it has so many, and these are held.</summary>
+    /// <summary>Skipped messages held per consumer name, to stay below the per-consumer in-flight limit.</summary>
     private const int HeldByOne = 400;
 
-    /// <summary>When this node dies, others get what it was moving after so long.</summary>
+    /// <summary>The lease time of messages being moved, and thus their redelivery delay if this node fails.</summary>
     private static readonly TimeSpan Visibility = TimeSpan.FromSeconds(30);
 
-    /// <summary>What is held comes again when a run takes longer; it is looked at again then.</summary>
+    /// <summary>The lease time of skipped messages. In a longer run they are redelivered and evaluated again.</summary>
     private static readonly TimeSpan HeldFor = TimeSpan.FromMinutes(10);
 
     private static readonly TimeSpan Quiet = TimeSpan.FromMilliseconds(100);
@@ -36,8 +36,8 @@ internal sealed class RedriveRun(Redrive redrive, TopicImage letters, RedriveReq
     private long told;
     private long sent;
     private long sentHere;
-    private bool isCounted; // how many letters are left
-    private bool isSingly; // after a refusal, to find the letter that is meant
+    private bool isCounted; // whether the remaining messages have been counted
+    private bool isSingly; // move one message at a time to isolate a rejected one
     private string? waitsFor;
 
     public async Task RunAsync(CancellationToken stopping)
@@ -69,15 +69,15 @@ internal sealed class RedriveRun(Redrive redrive, TopicImage letters, RedriveReq
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
-            // another node goes on, or this one when it is back
+            // Another node resumes the job, or this one after a restart.
         }
         finally
         {
-            await KeepAsync([.. held.Values], TimeSpan.Zero); // given back: that is no failure
+            await KeepAsync([.. held.Values], TimeSpan.Zero); // release without counting a failure
         }
     }
 
-    /// <summary>Whether it is still to be done, and here. Tells now and then how far it is.</summary>
+    /// <summary>Returns whether this node should continue the redrive. Periodically saves the progress.</summary>
     private async ValueTask<bool> GoesOnAsync(CancellationToken stopping)
     {
         if (!(await requests.GetAsync(redrive.Id, stopping)).TryGet(out Redrive? now, out _))
@@ -98,7 +98,7 @@ internal sealed class RedriveRun(Redrive redrive, TopicImage letters, RedriveReq
 
     private TimeSpan Early() => redrive.Choice.Rate is { } rate ? TimeSpan.FromSeconds(sentHere / rate) - time.GetElapsedTime(started) : TimeSpan.Zero;
 
-    /// <summary>Moves some letters. False when it has to be counted how many are left.</summary>
+    /// <summary>Moves one batch of messages. Returns false if the remaining messages must be recounted.</summary>
     private async ValueTask<bool> StepAsync(CancellationToken stopping)
     {
         int together = isSingly ? 1 : redrive.Choice.Rate is { } rate ? (int)Math.Clamp(rate / 2, 1, MaxTogether) : MaxTogether;
@@ -140,7 +140,8 @@ internal sealed class RedriveRun(Redrive redrive, TopicImage letters, RedriveReq
                 return true;
             }
 
-            await KeepAsync([.. chosen.Select(static letter => letter.Letter)], TimeSpan.Zero); // of those that the transaction has not come to
+            // release those not settled in the transaction
+            await KeepAsync([.. chosen.Select(static letter => letter.Letter)], TimeSpan.Zero);
             if (!IsFinal(error))
             {
                 await WaitForAsync(error, stopping);
@@ -191,7 +192,7 @@ internal sealed class RedriveRun(Redrive redrive, TopicImage letters, RedriveReq
         }
     }
 
-    /// <summary>No letter comes: that was all, or somebody else works on the rest.</summary>
+    /// <summary>Handles an empty poll: finishes the redrive, or waits if other consumers hold the remaining messages.</summary>
     private async ValueTask LookAgainAsync(CancellationToken stopping)
     {
         Result<long> left = await requests.CountAsync(redrive, stopping);
@@ -227,7 +228,7 @@ internal sealed class RedriveRun(Redrive redrive, TopicImage letters, RedriveReq
         }
     }
 
-    /// <summary>Nothing but another topic or letter helps. What concerns the transaction or the lease is over with the next try.</summary>
+    /// <summary>Returns whether the error is permanent for this message and target. Transaction and lease errors clear on retry.</summary>
     private static bool IsFinal(Error error) => !ErrorCodes.IsRetriable(error.Code) && !ErrorCodes.IsOutcomeUnknown(error.Code)
         && error.Code is not (ErrorCode.InvalidProducerEpoch or ErrorCode.TransactionEnded or ErrorCode.UnknownTransaction or ErrorCode.UnknownReceipt or ErrorCode.LeaseExpired);
 }

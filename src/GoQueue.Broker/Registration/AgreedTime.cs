@@ -3,32 +3,33 @@ using GoQueue.Core;
 namespace GoQueue.Broker.Registration;
 
 /// <summary>
-/// The time that the clocks of most voters of the metadata quorum have reached, as the answers to heartbeats tell it (docs/rules.md DL6). Between them it goes on by a clock that never jumps. Any thread.
+/// The time that a majority of the quorum voters' clocks have reached, as reported in heartbeat responses (docs/rules.md DL6). Between
+/// responses it advances by the monotonic clock. Thread-safe.
 /// </summary>
 public sealed class AgreedTime
 {
-    /// <summary>More than synchronised clocks are apart, and than an answer takes.</summary>
+    /// <summary>The tolerated skew. Exceeds normal clock synchronisation error and response latency.</summary>
     private const long MaxSkewMillis = 5000;
 
     private const long NotHeard = long.MinValue;
     private const long OwnCounts = long.MaxValue;
 
-    private long ahead = NotHeard; // of the clock that never jumps, in ms
+    private long ahead = NotHeard; // offset from the monotonic clock, in ms
 
-    /// <summary>False in a process that has not heard yet whether its clock is right.</summary>
+    /// <summary>False until the controller has reported a time to this process.</summary>
     public bool IsKnown => Volatile.Read(ref ahead) != NotHeard;
 
-    /// <summary>What this node tells the others of its clock. Set by who goes by it; null: the clock of the machine.</summary>
+    /// <summary>Supplies the time that this node reports. Null uses the system clock.</summary>
     internal Func<UnixMillis>? Own { get; set; }
 
-    /// <summary>There is one voter, and nobody to compare clocks with.</summary>
+    /// <summary>Trusts the local clock. Used when there is a single voter and so nothing to compare with.</summary>
     public void GoByOwn() => Volatile.Write(ref ahead, OwnCounts);
 
-    /// <param name="time">What most clocks have reached.</param>
-    /// <param name="elapsed">Of the clock that never jumps, then.</param>
+    /// <param name="time">The time that a majority of the voters' clocks have reached.</param>
+    /// <param name="elapsed">The monotonic time when that value was received.</param>
     public void Hear(UnixMillis time, TimeSpan elapsed) => Volatile.Write(ref ahead, time.Value - (long)elapsed.TotalMilliseconds);
 
-    /// <summary>What this node's clock says, unless that is too far from what was agreed.</summary>
+    /// <summary>Returns the local time, or the agreed time if they differ by more than the tolerated skew.</summary>
     public UnixMillis Correct(UnixMillis own, TimeSpan elapsed)
     {
         long known = Volatile.Read(ref ahead);

@@ -10,17 +10,18 @@ using GoQueue.Threading;
 
 namespace GoQueue.Broker.Registration;
 
-/// <summary>Keeps this broker registered: says it is here, hears whether it still counts, and asks before it goes.</summary>
+/// <summary>Registers this broker, sends heartbeats, detects a lost registration and requests controlled shutdown.</summary>
 /// <remarks>
 /// <code>
-/// state        meaning                                              leaves by
-/// Unknown      not registered in this life of the process           the registration is decided -> Known
-/// Known        heartbeats name the broker epoch; the image says     the controller knows a newer registration or none -> Unknown;
-///              whether it is fenced                                 StopAsync -> Stopping
-/// Stopping     heartbeats ask to stop; leaderships move away        the controller lets go, or patience ends -> Stopped
-/// Stopped      no heartbeats                                        never
+/// state      meaning                                            transition
+/// Unknown    this process is not registered                     the registration commits -> Known
+/// Known      heartbeats carry the broker epoch; the image       the controller has a newer registration or none -> Unknown;
+///            shows whether the broker is fenced                 StopAsync -> Stopping
+/// Stopping   heartbeats request shutdown; leadership moves      the controller approves, or the timeout expires -> Stopped
+/// Stopped    no heartbeats                                      none
 /// </code>
-/// One loop owns it. A registration whose outcome is not known is looked up in the image before it is tried again: nobody else registers this disk.
+/// A single loop owns the state. After an unknown outcome, the loop checks the image before registering again, since no other process
+/// registers this data directory.
 /// </remarks>
 internal sealed class BrokerRegistration(
     NodeId self,
@@ -37,7 +38,7 @@ internal sealed class BrokerRegistration(
     private long epoch;
     private volatile bool wantsToStop;
 
-    /// <summary>Of the registration that holds; none before the first.</summary>
+    /// <summary>The current broker epoch; None before the first registration.</summary>
     public BrokerEpoch Epoch => new(Volatile.Read(ref epoch));
 
     /// <summary>Runs until cancelled.</summary>
@@ -70,7 +71,7 @@ internal sealed class BrokerRegistration(
         }
     }
 
-    /// <summary>Asks the controller to move this broker's leaderships away; completes when it did, or when patience ended. False then.</summary>
+    /// <summary>Asks the controller to move partition leadership off this broker and waits for that. Returns false on timeout.</summary>
     public async Task<bool> StopAsync()
     {
         wantsToStop = true;
@@ -105,7 +106,7 @@ internal sealed class BrokerRegistration(
                 before ??= known?.Epoch ?? BrokerEpoch.None;
                 if (known is not null && known.Epoch > before && known.Incarnation == options.Incarnation)
                 {
-                    return known; // an earlier try of ours, whose answer did not come
+                    return known; // an earlier attempt succeeded but its response was lost
                 }
 
                 RegisterBrokerCommand command = new(self, options.Incarnation, options.Endpoints, options.Rack, previous);
@@ -126,7 +127,7 @@ internal sealed class BrokerRegistration(
         }
     }
 
-    /// <summary>A new controller hears of this broker at once and not at the next beat.</summary>
+    /// <summary>Triggers an immediate heartbeat when the controller changes.</summary>
     private async Task WatchControllerAsync(CancellationToken cancellationToken)
     {
         try
@@ -140,11 +141,11 @@ internal sealed class BrokerRegistration(
         }
         catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)
         {
-            // nobody cares any more
+            // Shutting down.
         }
     }
 
-    /// <summary>Returns when the registration does not hold any more.</summary>
+    /// <summary>Sends heartbeats until the registration becomes invalid.</summary>
     private async Task BeatAsync(BrokerEpoch current, CancellationToken cancellationToken)
     {
         while (true)

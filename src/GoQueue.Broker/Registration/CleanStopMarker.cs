@@ -5,8 +5,8 @@ using GoQueue.Storage.Directories;
 namespace GoQueue.Broker.Registration;
 
 /// <summary>
-/// The file that says the broker stopped with everything flushed, and under which registration (L3). Written last, taken away before the next
-/// registration, so that it never vouches for more than one stop. Bytes: docs/internals/clean-stop.md.
+/// The clean-shutdown marker, which records that everything was flushed and under which broker epoch (L3). It is written last and deleted
+/// before the next registration, so it covers exactly one shutdown. Format: docs/internals/clean-stop.md.
 /// </summary>
 internal static class CleanStopMarker
 {
@@ -30,7 +30,9 @@ internal static class CleanStopMarker
         data.Sync();
     }
 
-    /// <summary>The epoch of the clean stop, and the marker is gone for good; none without a readable marker of this disk.</summary>
+    /// <summary>
+    /// Durably deletes the marker and returns its epoch. Returns None if there is no valid marker for this data directory.
+    /// </summary>
     public static BrokerEpoch Take(ILogDirectory data, Guid incarnation)
     {
         if (!data.Exists(FileName))

@@ -2,14 +2,14 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Registration;
 
-/// <summary>What the controller says of the time.</summary>
-/// <param name="Value">The time that most voters have reached, in ms since 1970; or one of the two below.</param>
+/// <summary>The cluster time in a heartbeat response.</summary>
+/// <param name="Value">The Unix time in ms that a majority of voters have reached, or the value of <c>None</c> or <c>Own</c>.</param>
 internal readonly record struct ClockAnswer(long Value)
 {
-    /// <summary>It has not heard most of them yet.</summary>
+    /// <summary>A majority of voters has not reported yet.</summary>
     public static readonly ClockAnswer None = new(0);
 
-    /// <summary>There is one voter: each broker goes by its own clock.</summary>
+    /// <summary>There is a single voter, so each broker uses its own clock.</summary>
     public static readonly ClockAnswer Own = new(-1);
 
     public static ClockAnswer Of(UnixMillis time) => new(time.Value);

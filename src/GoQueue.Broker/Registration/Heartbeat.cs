@@ -3,9 +3,11 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Registration;
 
-/// <summary>What a broker tells the controller five times a second. Bytes: docs/internals/broker-heartbeat.md.</summary>
-/// <param name="Applied">The image version it has.</param>
-/// <param name="Clock">What its clock says; none is left out, because nodes of format level 0 neither send nor read it.</param>
+/// <summary>The heartbeat that a broker sends to the controller five times a second. Format: docs/internals/broker-heartbeat.md.</summary>
+/// <param name="Applied">The broker's metadata version.</param>
+/// <param name="Clock">
+/// The broker's clock. None is omitted on the wire, because nodes at format level 0 neither send nor read this field.
+/// </param>
 internal readonly record struct Heartbeat(BrokerEpoch Epoch, long Applied, bool WantsToStop, UnixMillis Clock)
 {
     /// <summary>The end of the year 9999, in ms.</summary>
@@ -31,7 +33,7 @@ internal readonly record struct Heartbeat(BrokerEpoch Epoch, long Applied, bool 
         return buffer;
     }
 
-    /// <summary>Codes: MalformedRequest.</summary>
+    /// <summary>Errors: MalformedRequest.</summary>
     public static Result<Heartbeat> Decode(ReadOnlySpan<byte> bytes)
     {
         UnixMillis clock = bytes.Length == Size ? new UnixMillis(BinaryPrimitives.ReadInt64BigEndian(bytes[SizeWithoutClock..])) : UnixMillis.None;
@@ -42,9 +44,9 @@ internal readonly record struct Heartbeat(BrokerEpoch Epoch, long Applied, bool 
     }
 }
 
-/// <summary>The controller's answer.</summary>
-/// <param name="MayStop">Nothing that the broker leads can be led by another any more.</param>
-/// <param name="Clock">None is left out, as in the heartbeat.</param>
+/// <summary>The controller's response to a heartbeat.</summary>
+/// <param name="MayStop">True when the broker has no leadership left that can be transferred.</param>
+/// <param name="Clock">The cluster time. None is omitted on the wire.</param>
 internal readonly record struct HeartbeatAnswer(bool MayStop, ClockAnswer Clock)
 {
     private const byte Version = 1;
@@ -64,7 +66,7 @@ internal readonly record struct HeartbeatAnswer(bool MayStop, ClockAnswer Clock)
         return buffer;
     }
 
-    /// <summary>Codes: MalformedRequest.</summary>
+    /// <summary>Errors: MalformedRequest.</summary>
     public static Result<HeartbeatAnswer> Decode(ReadOnlySpan<byte> bytes)
     {
         ClockAnswer clock = bytes.Length == Size ? new ClockAnswer(BinaryPrimitives.ReadInt64BigEndian(bytes[SizeWithoutClock..])) : ClockAnswer.None;

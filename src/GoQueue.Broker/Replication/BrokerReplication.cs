@@ -9,8 +9,8 @@ using GoQueue.Metadata.Events;
 namespace GoQueue.Broker.Replication;
 
 /// <summary>
-/// Replication of this node's partitions: fetchers towards their leaders, the server of their followers, proposals, and the ticks that find slow
-/// followers. Without peers (one node) it does nothing.
+/// Runs replication for this node's partitions: replica fetchers, the fetch server, ISR proposals and checks for slow followers. Inactive
+/// on a node without peers.
 /// </summary>
 internal sealed class BrokerReplication
 {
@@ -39,7 +39,7 @@ internal sealed class BrokerReplication
         Proofs = new LeadershipProofs(options.Replication, environment, metadata);
     }
 
-    /// <summary>What moving replicas may cost; follows the metadata.</summary>
+    /// <summary>The bandwidth limit for reassignments, updated from the metadata.</summary>
     public ReassignmentThrottle Throttle { get; }
 
     public LeadershipProofs Proofs { get; }
@@ -68,12 +68,12 @@ internal sealed class BrokerReplication
 
     public void RetryLater(PartitionLoop loop) => fetchers?.RetryLater(loop);
 
-    /// <summary>A replica here cut its log to fit its leader's.</summary>
+    /// <summary>Reports that a local replica truncated its log to match the leader's.</summary>
     public void Cut(PartitionLoop loop, OffsetRange range, LeaderEpoch lastEpoch) => losses.Cut(loop.Partition, range, lastEpoch);
 
     public void Proposes(PartitionLoop loop) => proposals.Add(loop);
 
-    /// <summary>Told of partitions whose log failed here.</summary>
+    /// <summary>Called when a local partition's log fails.</summary>
     public Action<TopicPartition>? FailureReceiver { get; set; }
 
     public void Failed(PartitionLoop loop)
@@ -86,13 +86,15 @@ internal sealed class BrokerReplication
         }
     }
 
-    /// <summary>The follower cannot go on from its position: the leader has retired what comes next.</summary>
+    /// <summary>Starts a snapshot transfer for a follower whose next offset the leader has already deleted.</summary>
     public void CatchUp(PartitionLoop loop) => catchUps?.Add(loop);
 
-    /// <summary>The follower is far behind and stands where a sealed segment of its leader begins.</summary>
+    /// <summary>
+    /// Starts a segment transfer for a follower that lags far and is at the start of one of the leader's sealed segments.
+    /// </summary>
     public void Ship(PartitionLoop loop) => shipments?.Add(loop);
 
-    /// <summary>The registration or the links changed: do not wait.</summary>
+    /// <summary>Skips the fetchers' backoff after a registration or link change.</summary>
     public void RetryNow() => fetchers?.RetryNow();
 
     public async Task StopAsync()
@@ -146,12 +148,12 @@ internal sealed class BrokerReplication
                     }
                 }
 
-                RetryNow(); // a registration that came since the last look
+                RetryNow(); // in case the broker has registered since the last tick
             }
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // the end is asked for
+            // Shutting down.
         }
     }
 }

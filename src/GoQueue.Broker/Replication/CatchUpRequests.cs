@@ -9,10 +9,10 @@ using GoQueue.Replication.Wire;
 
 namespace GoQueue.Broker.Replication;
 
-/// <summary>Asks the leaders of moving partitions how far the added replicas are, and answers for those that this node leads. Only when somebody looks.</summary>
+/// <summary>Queries leaders on demand for the progress of replicas being added, and serves such queries for local leaders.</summary>
 internal sealed class CatchUpRequests : ICatchUpRequests
 {
-    /// <summary>The figures are for people: better none than a long wait.</summary>
+    /// <summary>Short, because the progress is informational and can be omitted.</summary>
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
 
     private readonly NodeId self;
@@ -62,7 +62,10 @@ internal sealed class CatchUpRequests : ICatchUpRequests
         return progress with { Moving = [.. progress.Moving.Select(moving => moving with { Arriving = ArrivingOf(moving, known) })] };
     }
 
-    /// <summary>Of a replica that is to come and of which its leader says nothing, nothing is known: the leader has not heard of the move yet, or leads no more.</summary>
+    /// <summary>
+    /// Returns the progress of the added replicas, or null if any is missing from the report. The queried node may not know of the
+    /// reassignment yet, or may no longer lead.
+    /// </summary>
     private static List<ArrivingReplica>? ArrivingOf(MovingPartition moving, SortedDictionary<TopicPartition, List<ArrivingReplica>> known)
     {
         NodeList awaited = moving.Adding.Where(node => !moving.CaughtUp.Contains(node));

@@ -8,23 +8,24 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Broker.Replication;
 
 /// <summary>
-/// Replicas here whose stored bytes are damaged: they leave the leadership and the in-sync set (reported as a failed log is), begin anew from their leader, and keep the
-/// damaged files aside (docs/rules.md, storage rule 4). While nobody else holds every committed record, the replica stays as it is and refuses the damaged range.
+/// Rebuilds corrupt local replicas (docs/rules.md, storage rule 4). A replica loses leadership and leaves the ISR as a failed one does,
+/// quarantines its files and copies the log from the leader. If no other replica has every committed record, it stays in place and rejects
+/// reads of the corrupt range.
 /// </summary>
 /// <param name="positioned">Sends a replica's position to its leader again.</param>
 /// <remarks>
-/// Invariant: a log is given up only when no leader can count it any more for what it held.
-/// 1. The leader has answered a fetch in which this replica said that it is damaged: it proposes it for the in-sync set no more, whatever it holds.
-/// 2. After that a change of the partition that this node proposed was decided. What the leader had proposed before 1 is based on an older version of the partition, and is
-///    refused from then on.
-/// 3. The image that holds this change names another leader, and the replica neither in the in-sync set nor among the eligible leaders.
+/// Invariant: a log is discarded only when no leader can still rely on its contents.
+/// 1. The leader has responded to a fetch that reported the corruption, so it no longer proposes this replica for the ISR.
+/// 2. A partition change proposed by this node has since committed. Leader proposals from before step 1 have an older partition epoch and
+///    are now rejected.
+/// 3. The image with that change names another leader, and this replica is in neither the ISR nor the ELR.
 /// </remarks>
 internal sealed class DamagedReplicas(NodeId self, ReplicationOptions options, BrokerEnvironment environment, IMetadataLog metadata, Action<PartitionLoop> positioned) : IDisposable
 {
     private readonly CancellationTokenSource stopping = new();
     private Task working = Task.CompletedTask;
 
-    /// <summary>Looks after them, one at a time; called with every tick.</summary>
+    /// <summary>Reports corrupt replicas and rebuilds them one at a time. Called on every tick.</summary>
     public void Look(PartitionTable table, IReadOnlyList<PartitionLoop> watched)
     {
         MetadataImage image = metadata.Image;
@@ -41,7 +42,7 @@ internal sealed class DamagedReplicas(NodeId self, ReplicationOptions options, B
         }
     }
 
-    /// <summary>Somebody else leads, and does not count on the replica of this node.</summary>
+    /// <summary>Returns whether another node leads and this node's replica is in neither the ISR nor the ELR.</summary>
     public static bool IsLeftTo(MetadataImage image, TopicPartition id, NodeId self, [System.Diagnostics.CodeAnalysis.NotNullWhen(true)] out PartitionImage? partition) =>
         image.TryGetPartition(id, out partition) && partition.Replicas.Contains(self) && partition.Leader is { } leader && leader != self
         && !partition.InSync.Contains(self) && !partition.EligibleLeaders.Contains(self);
@@ -63,11 +64,11 @@ internal sealed class DamagedReplicas(NodeId self, ReplicationOptions options, B
                 table.BeginAnew(loop.Partition);
             }
 
-            await Task.Delay(options.ProposalTimeout, environment.Time, stopping.Token); // if it did not come to it, not at once again
+            await Task.Delay(options.ProposalTimeout, environment.Time, stopping.Token); // back off in case the rebuild did not start
         }
         catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)
         {
-            // the node stops
+            // Shutting down.
         }
     }
 

@@ -1,14 +1,17 @@
 namespace GoQueue.Broker.Replication;
 
-/// <summary>Wants to know at once what happens in a partition that this node leads. Called from the turn or from whoever moved the high watermark; must be quick.</summary>
+/// <summary>
+/// Receives the events of a locally led partition. Called on the partition loop or on the thread that advanced the high watermark, so it
+/// must be fast.
+/// </summary>
 internal interface IReplicaWatcher
 {
-    /// <summary>The log grew.</summary>
+    /// <summary>Called after an append.</summary>
     void Appended();
 
-    /// <summary>More is committed.</summary>
+    /// <summary>Called when the high watermark advances.</summary>
     void HighWatermarkMoved();
 
-    /// <summary>This node leads it no longer, or closes it.</summary>
+    /// <summary>Called when this node stops leading or closes the partition.</summary>
     void LeadershipEnded();
 }

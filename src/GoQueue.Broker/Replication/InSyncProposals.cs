@@ -7,7 +7,7 @@ using GoQueue.Replication;
 
 namespace GoQueue.Broker.Replication;
 
-/// <summary>Brings the proposals of this node's leaders before the metadata quorum, a bounded number at a time, and each to an end.</summary>
+/// <summary>Submits local leaders' ISR changes to the metadata quorum with bounded concurrency, and reports every outcome.</summary>
 internal sealed class InSyncProposals(NodeId self, ReplicationOptions options, BrokerEnvironment environment, IMetadataLog metadata)
 {
     private const int MaxUnderWay = 32;
@@ -19,7 +19,7 @@ internal sealed class InSyncProposals(NodeId self, ReplicationOptions options, B
     private readonly CancellationTokenSource stopping = new();
     private bool isStopped;
 
-    /// <summary>The replica of this loop has a proposal. Any thread.</summary>
+    /// <summary>Queues a partition that has a pending proposal. Thread-safe.</summary>
     public void Add(PartitionLoop loop)
     {
         lock (gate)
@@ -51,7 +51,7 @@ internal sealed class InSyncProposals(NodeId self, ReplicationOptions options, B
 
     private async Task WorkAsync(QueueWorkers.Worker worker)
     {
-        await Task.Yield(); // never on the caller's stack: it may hold a turn
+        await Task.Yield(); // do not run inline on the partition loop
         while (Next(worker) is { } loop)
         {
             if (loop.Cell.TakeProposal() is { } proposal)
@@ -99,10 +99,13 @@ internal sealed class InSyncProposals(NodeId self, ReplicationOptions options, B
         }
         catch (ObjectDisposedException)
         {
-            return ProposalOutcome.Unknown; // the node stops
+            return ProposalOutcome.Unknown; // shutting down
         }
     }
 
-    /// <summary>The port's promise: after any error but an unknown outcome a proposal never takes effect. Time-outs on the way are no such errors.</summary>
+    /// <summary>
+    /// Returns whether a failed proposal may still commit, as after a timeout or unknown outcome. The metadata log guarantees no effect for
+    /// other errors.
+    /// </summary>
     private static bool MayHaveEffect(ErrorCode code) => code is ErrorCode.OutcomeUnknown or ErrorCode.Timeout or ErrorCode.Internal;
 }

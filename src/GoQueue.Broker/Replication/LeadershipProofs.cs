@@ -7,10 +7,10 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Broker.Replication;
 
 /// <summary>
-/// Proves that this node still leads before it says something final that only the newest leader can know (ADR 0013): one linearizable read of the metadata for
-/// everybody who asks meanwhile, so that a storm of refusals costs the quorum no more than one read after the other.
+/// Confirms leadership before this node returns a final result that only the current leader can know (ADR 0013). Concurrent checks share
+/// one linearizable metadata read, so even a burst of rejections keeps only one read in flight.
 /// </summary>
-/// <remarks>Who asks while a read is under way waits for the one after it: a read proves only what was asked before it began.</remarks>
+/// <remarks>A check that arrives during a read waits for the next one, because a read confirms only checks that preceded it.</remarks>
 internal sealed class LeadershipProofs(ReplicationOptions options, BrokerEnvironment environment, IMetadataLog metadata)
 {
     private readonly Lock gate = new();
@@ -20,12 +20,12 @@ internal sealed class LeadershipProofs(ReplicationOptions options, BrokerEnviron
     private bool isReading;
     private bool isStopped;
 
-    /// <summary>False: nobody else can lead what this node leads, or nobody can be asked.</summary>
+    /// <summary>False without a quorum, where leadership cannot move or cannot be confirmed.</summary>
     public bool AreNeeded => environment.Quorum is not null;
 
     /// <summary>
-    /// Tells whether this node led the partition in that epoch at some time after the call; false also when it cannot be found out. The answer comes from
-    /// another task than the caller's, and always comes.
+    /// Checks that this node led the partition in the epoch at some time after the call. The callback always runs, asynchronously unless
+    /// the node has stopped, and gets false if leadership cannot be confirmed.
     /// </summary>
     public void Ask(TopicPartition partition, LeaderEpoch epoch, Action<bool> answer)
     {
@@ -55,7 +55,7 @@ internal sealed class LeadershipProofs(ReplicationOptions options, BrokerEnviron
         return answer.Task;
     }
 
-    /// <summary>What is told instead of what could not be proved: the client looks for the leader and asks again.</summary>
+    /// <summary>Returns the NotLeader error for unconfirmed leadership, which makes the client find the leader and retry.</summary>
     public static Error NotProved(TopicPartition partition, LeaderEpoch epoch) =>
         new(ErrorCode.NotLeader,
             $"the metadata quorum did not confirm that this node is still the leader of partition {partition.Partition} in epoch "
@@ -77,7 +77,7 @@ internal sealed class LeadershipProofs(ReplicationOptions options, BrokerEnviron
 
     private async Task ReadAsync()
     {
-        await Task.Yield(); // never on the caller's stack: it may be a turn
+        await Task.Yield(); // do not run inline on the partition loop
         while (Next() is { } questions)
         {
             bool isCurrent = await IsCurrentAsync();
@@ -104,7 +104,7 @@ internal sealed class LeadershipProofs(ReplicationOptions options, BrokerEnviron
         }
     }
 
-    /// <summary>The image shows everything that was decided before the call.</summary>
+    /// <summary>Returns true once the image includes everything committed before the call.</summary>
     private async Task<bool> IsCurrentAsync()
     {
         try

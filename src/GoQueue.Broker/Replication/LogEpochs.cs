@@ -4,7 +4,7 @@ using GoQueue.Storage;
 
 namespace GoQueue.Broker.Replication;
 
-/// <summary>The epoch list of a log, as the replica protocol asks for it. Any thread.</summary>
+/// <summary>Adapts a log's leader epoch history for the replication protocol. Thread-safe.</summary>
 internal sealed class LogEpochs(PartitionLog log) : IEpochHistory
 {
     public EpochEnd EndOffsetFor(LeaderEpoch epoch)

@@ -7,12 +7,13 @@ using GoQueue.Metadata.Events;
 namespace GoQueue.Broker.Replication;
 
 /// <summary>
-/// Tells the metadata what replicas here had to cut because of an election that was not clean, so that its event names the offsets that were at risk (L5). One report
-/// at a time, again until it is decided. A report that a crash comes before is lost; the log line and, where committed records were cut, the copy of them stay.
+/// Reports ranges truncated after an unclean election, so that the election's cluster event lists the offsets at risk (L5). Reports are
+/// sent one at a time and retried until committed. A crash loses unsent reports, but the log line and the copy of any truncated committed
+/// records remain.
 /// </summary>
 internal sealed class LossReports(ReplicationOptions options, BrokerEnvironment environment, IMetadataLog metadata)
 {
-    /// <summary>More than events that are kept; what comes beyond it is in the log only.</summary>
+    /// <summary>Exceeds the number of retained events. Further reports are only logged.</summary>
     private const int MaxWaiting = 10_000;
 
     private readonly Lock gate = new();
@@ -21,10 +22,10 @@ internal sealed class LossReports(ReplicationOptions options, BrokerEnvironment 
     private Task working = Task.CompletedTask;
 
     /// <summary>
-    /// Records were cut. They are put down to the first unclean election after the epoch they were written under, if there was one: whether they had been committed is what
-    /// nobody can know then. Any thread.
+    /// Attributes truncated records to the first unclean election after their epoch, if any. Whether they were committed cannot be known.
+    /// Thread-safe.
     /// </summary>
-    /// <param name="lastEpoch">Of the newest record that was cut.</param>
+    /// <param name="lastEpoch">The epoch of the newest truncated record.</param>
     public void Cut(TopicPartition partition, OffsetRange range, LeaderEpoch lastEpoch)
     {
         ClusterEvent? cause = null;
@@ -71,7 +72,7 @@ internal sealed class LossReports(ReplicationOptions options, BrokerEnvironment 
 
     private async Task WorkAsync()
     {
-        await Task.Yield(); // never on the caller's stack: it holds a turn
+        await Task.Yield(); // do not run inline on the partition loop
         try
         {
             while (Next() is { } report)
@@ -84,7 +85,7 @@ internal sealed class LossReports(ReplicationOptions options, BrokerEnvironment 
         }
         catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)
         {
-            // the node stops
+            // Shutting down.
         }
     }
 
@@ -97,7 +98,7 @@ internal sealed class LossReports(ReplicationOptions options, BrokerEnvironment 
                 return report;
             }
 
-            working = Task.CompletedTask; // under the gate, so that whoever adds now begins anew
+            working = Task.CompletedTask; // set under the lock, so that the next report starts a new worker
             return null;
         }
     }

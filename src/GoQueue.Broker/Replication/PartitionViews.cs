@@ -6,7 +6,7 @@ using GoQueue.Replication;
 
 namespace GoQueue.Broker.Replication;
 
-/// <summary>What an image says of one partition, in the words of the replica protocol.</summary>
+/// <summary>Converts partition metadata to the replication protocol's view.</summary>
 internal static class PartitionViews
 {
     public static PartitionView Of(MetadataImage image, TopicImage topic, PartitionImage partition)

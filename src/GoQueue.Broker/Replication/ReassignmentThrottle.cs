@@ -3,12 +3,12 @@ using GoQueue.Replication;
 namespace GoQueue.Broker.Replication;
 
 /// <summary>
-/// The bound on what moving replicas may cost this broker, in and out each (<c>goqueue cluster reassign --throttle</c>; the value is part of the metadata). It holds
-/// for replicas that a reassignment adds and that are not in sync yet; never for members of the in-sync set, on which acknowledgements wait. Any thread.
+/// Limits this broker's reassignment bandwidth in each direction (<c>goqueue cluster reassign --throttle</c>, stored in the metadata).
+/// Applies only to added replicas that are not yet in sync, never to ISR members, which acknowledgements wait for. Thread-safe.
 /// </summary>
 internal sealed class ReassignmentThrottle(TimeProvider time)
 {
-    /// <summary>Parts of a second's worth that pass at once, so that a low rate is a steady trickle and no call waits for long.</summary>
+    /// <summary>Splits each second's budget into chunks, so that low rates flow steadily and no call waits long.</summary>
     private const int PartsPerSecond = 8;
 
     private const int SmallestPart = 16 << 10;
@@ -19,7 +19,7 @@ internal sealed class ReassignmentThrottle(TimeProvider time)
 
     private TimeSpan Now => time.GetElapsedTime(0);
 
-    /// <summary>As the newest metadata says; 0 for no bound.</summary>
+    /// <summary>Sets the rate; 0 means unlimited.</summary>
     public void Change(long bytesPerSecond)
     {
         lock (gate)
@@ -29,7 +29,7 @@ internal sealed class ReassignmentThrottle(TimeProvider time)
         }
     }
 
-    /// <summary>The most to pass at once.</summary>
+    /// <summary>Returns the maximum chunk size at the current rate.</summary>
     public int PartBytes(int unbounded)
     {
         lock (gate)
@@ -39,13 +39,13 @@ internal sealed class ReassignmentThrottle(TimeProvider time)
         }
     }
 
-    /// <summary>Completes when this may come in.</summary>
+    /// <summary>Waits until the bytes may be received.</summary>
     public Task AdmitInAsync(int bytes, CancellationToken cancellationToken) => AdmitAsync(incoming, bytes, cancellationToken);
 
-    /// <summary>Completes when this may go out.</summary>
+    /// <summary>Waits until the bytes may be sent.</summary>
     public Task AdmitOutAsync(int bytes, CancellationToken cancellationToken) => AdmitAsync(outgoing, bytes, cancellationToken);
 
-    /// <summary>How long nothing may go out; zero: something may, and is then to be charged.</summary>
+    /// <summary>Returns the delay before sending. If it is zero, the caller sends and then charges the bytes.</summary>
     public TimeSpan WaitOut()
     {
         lock (gate)
@@ -54,7 +54,7 @@ internal sealed class ReassignmentThrottle(TimeProvider time)
         }
     }
 
-    /// <summary>How long nothing more is to be asked for.</summary>
+    /// <summary>Returns the delay before requesting more data.</summary>
     public TimeSpan WaitIn()
     {
         lock (gate)

@@ -2,7 +2,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Replication;
 
-/// <summary>The broker epoch of this process's registration. Set by whoever registers it; none until then, and while none nothing is fetched.</summary>
+/// <summary>Holds this process's broker epoch. It is None until registration, and replicas do not fetch until then.</summary>
 public sealed class RegisteredEpoch
 {
     private long value;

@@ -3,9 +3,9 @@ using GoQueue.Replication;
 namespace GoQueue.Broker.Replication;
 
 /// <summary>
-/// How replicas of this node follow and are followed. Bound in the server's configuration: <see cref="MaxShipments"/> and what a cluster's owner has a reason to change
-/// in <see cref="Replica"/>. The rest is constant for a running node, and settable for tests: the values belong together (what one node asks for must fit what the
-/// other grants, and a wait must end before the time-out around it), and no load is known that another value serves better.
+/// Replication settings. The server configuration exposes <see cref="MaxShipments"/> and the operator-relevant parts of
+/// <see cref="Replica"/>. The rest is settable only for tests: the values are interdependent (request sizes must match between nodes, and
+/// waits must fit within timeouts), and no known workload needs others.
 /// </summary>
 public sealed record ReplicationOptions
 {
@@ -15,45 +15,49 @@ public sealed record ReplicationOptions
     /// <summary>Longest time a fetch waits at the leader for data. Default 500 ms, as Kafka's; it costs nothing while it waits.</summary>
     public TimeSpan FetchMaxWait { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Bytes of data in one answer. Default 8 MiB: one group of the committer.</summary>
+    /// <summary>Maximum data bytes per fetch response. Default 8 MiB, the size of one group commit.</summary>
     public int FetchMaxBytes { get; init; } = 8 << 20;
 
-    /// <summary>Bytes of data of one partition in one answer, so that one does not crowd out the others. Default 4 MiB.</summary>
+    /// <summary>
+    /// Maximum data bytes per partition in a response, so that one partition does not crowd out the others. Default 4 MiB.
+    /// </summary>
     public int FetchMaxPartitionBytes { get; init; } = 4 << 20;
 
     /// <summary>
-    /// How long a new high watermark alone waits for data to travel with. Default 20 ms: readers at followers see it soon, and a busy
-    /// partition costs few messages for it (with 5 ms nearly half of all fetches were for it alone).
+    /// How long a high watermark update waits to be piggybacked on data. Default 20 ms, which keeps follower reads fresh with few extra
+    /// messages. At 5 ms, nearly half of all fetches carried only the watermark.
     /// </summary>
     public TimeSpan HighWatermarkDelay { get; init; } = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Time for the answer of a fetch beyond its wait before the link counts as stuck. Default 10 s.</summary>
+    /// <summary>The fetch response timeout, in addition to the long-poll time. Default 10 s.</summary>
     public TimeSpan FetchTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Bytes of a sealed segment asked for at once by a follower that is far behind. Default 1 MiB; at most 4 MiB.</summary>
+    /// <summary>The chunk size for segment transfers. Default 1 MiB; at most 4 MiB.</summary>
     public int ShipPartBytes { get; init; } = 1 << 20;
 
-    /// <summary>Parts under way for each segment that is shipped. Default 4: with the above, 4 MiB wait in memory or on the network.</summary>
+    /// <summary>In-flight chunks per segment transfer. Default 4, or 4 MiB at the default chunk size.</summary>
     public int ShipPartsUnderWay { get; init; } = 4;
 
-    /// <summary>Segments that this node takes at a time. Default 2; the other partitions that are far behind wait for their turn.</summary>
+    /// <summary>Maximum concurrent incoming segment transfers; others are queued. Default 2.</summary>
     public int MaxShipments { get; init; } = 2;
 
-    /// <summary>Bound on what moving replicas may cost this node while the cluster sets none, bytes a second in and out each; 0, the default, for no bound.</summary>
+    /// <summary>
+    /// The reassignment throttle in bytes per second per direction, used if the cluster sets none. Default 0 (unlimited).
+    /// </summary>
     public long ReassignmentBytesPerSecond { get; init; }
 
-    /// <summary>Pause before a leader that could not be reached, or a partition that it refused, is asked again. Default 50 ms.</summary>
+    /// <summary>Backoff after an unreachable leader or a partition error. Default 50 ms.</summary>
     public TimeSpan RetryPause { get; init; } = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Interval of the checks for followers that fell behind. Default 500 ms.</summary>
     public TimeSpan TickInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Time for a change of the in-sync set to be decided; then its outcome counts as unknown. Default 10 s.</summary>
+    /// <summary>Timeout for an ISR change, after which its outcome is unknown. Default 10 s.</summary>
     public TimeSpan ProposalTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Time for the metadata quorum to confirm that this node still leads, before a refusal that only the newest leader can be sure of; then the client is sent
-    /// elsewhere. Default 2 s: a node that is cut off gives its clients back well before their own time-outs.
+    /// Timeout for the quorum to confirm leadership, after which the client gets NotLeader. Default 2 s, so that an isolated node redirects
+    /// clients well before they time out.
     /// </summary>
     public TimeSpan ProofTimeout { get; init; } = TimeSpan.FromSeconds(2);
 }

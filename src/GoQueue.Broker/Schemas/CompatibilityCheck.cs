@@ -4,11 +4,11 @@ using GoQueue.Schemas;
 
 namespace GoQueue.Broker.Schemas;
 
-/// <summary>What a new version has to have in common with which earlier ones (S1).</summary>
+/// <summary>Checks a new schema against earlier versions according to the compatibility level (S1).</summary>
 internal static class CompatibilityCheck
 {
-    /// <summary>Why the schema does not fit the first version that it does not fit, newest first; empty when it fits.</summary>
-    /// <param name="only">Compared with this version alone.</param>
+    /// <summary>Returns the incompatibilities with the newest conflicting version; empty if the schema is compatible.</summary>
+    /// <param name="only">If set, the only version to compare with.</param>
     public static IReadOnlyList<string> Run(SchemaDocuments documents, SchemaRegistry registry, SubjectImage? subject, SchemaDocument candidate, SubjectVersion? only = null)
     {
         CompatibilityLevel level = subject?.Compatibility ?? registry.Compatibility;

@@ -5,7 +5,7 @@ using GoQueue.Schemas;
 
 namespace GoQueue.Broker.Schemas;
 
-/// <summary>Schemas that were parsed, by fingerprint, so that neither a check nor a message parses one again. Bounded: the one that nobody has asked for the longest makes room.</summary>
+/// <summary>A bounded LRU cache of parsed schemas by fingerprint, shared by compatibility checks and message validation.</summary>
 internal sealed class SchemaDocuments
 {
     private const int MaxCount = 1000;
@@ -19,7 +19,7 @@ internal sealed class SchemaDocuments
 
     public int Count => entries.Count;
 
-    /// <summary>The schema with what it references, as the registry has it. Codes: InvalidSchema, UnknownSchema.</summary>
+    /// <summary>Returns the parsed schema with its references resolved. Errors: InvalidSchema, UnknownSchema.</summary>
     public Result<SchemaDocument> Open(SchemaRegistry registry, SchemaImage schema)
     {
         if (entries.TryGetValue(schema.Fingerprint, out Entry? known))
@@ -37,11 +37,11 @@ internal sealed class SchemaDocuments
         return parsed;
     }
 
-    /// <summary>A schema with all that it builds on. Codes: InvalidSchema.</summary>
+    /// <summary>Resolves a schema's references recursively. Errors: InvalidSchema.</summary>
     public static Result<SchemaSource> Resolve(SchemaRegistry registry, SchemaType type, string text, IReadOnlyList<SchemaReference> references) =>
         Resolve(registry, type, text, references, [], depth: 0);
 
-    /// <param name="known">What was resolved already: two schemas may build on the same one, and so on, which would double the work with each level.</param>
+    /// <param name="known">Already resolved references. Without this cache, shared references would cause exponential work.</param>
     private static Result<SchemaSource> Resolve(
         SchemaRegistry registry, SchemaType type, string text, IReadOnlyList<SchemaReference> references, Dictionary<(string Subject, int Version), SchemaSource> known, int depth)
     {

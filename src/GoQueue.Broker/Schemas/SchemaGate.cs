@@ -13,8 +13,8 @@ using GoQueue.Schemas;
 namespace GoQueue.Broker.Schemas;
 
 /// <summary>
-/// Compares the messages of topics that validate with their schemas, on the caller's thread, before the partition takes them. Each message names its schema by the header <c>schema-id</c> or by the first five
-/// bytes of its value. Messages without a value name no schema and need none.
+/// Validates messages against their schemas on the caller's thread, before they reach the partition, for topics with validation enabled.
+/// The schema id comes from the <c>schema-id</c> header or the first five bytes of the value. Messages without a value need no schema.
 /// </summary>
 internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog metadata, SchemaDocuments documents)
 {
@@ -28,10 +28,12 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
     public static bool Concerns(TopicSettings topic) => topic.SchemaValidation != SchemaValidation.Off;
 
     /// <summary>
-    /// The batch, marked where it has to be, or why it is refused. Takes over one reference, and gives one back with the batch. Whatever is no sound batch passes: the partition says what is wrong with it.
+    /// Validates a batch and returns it, with mismatches marked if configured, or an error. Takes ownership of one reference and returns
+    /// one with the batch. Malformed batches pass through for the partition to reject.
     /// </summary>
     /// <remarks>
-    /// Completes at once, so that publishes keep their order. Only a batch without a producer, whose order nobody counts on, waits for news of a schema that is not known here; a producer is told to repeat it.
+    /// Normally completes synchronously, to preserve publish order. Only a batch without a producer id, which has no ordering guarantee,
+    /// waits for the lookup of an unknown schema. An idempotent producer gets a retriable error instead.
     /// </remarks>
     public async ValueTask<Result<SharedBuffer>> PassAsync(TopicId topicId, TopicSettings topic, SharedBuffer batch)
     {
@@ -57,7 +59,7 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
         return marked;
     }
 
-    /// <summary>Null: the batch passes as it is.</summary>
+    /// <summary>Returns a marked copy of the batch, null if it passes unchanged, or an error.</summary>
     private Result<SharedBuffer?> Check(TopicId topicId, TopicSettings topic, ReadOnlySpan<byte> batch)
     {
         using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out Error? unsound);
@@ -196,7 +198,10 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
             : Mismatch($"no schema has the id {id}");
     }
 
-    /// <summary>Ids are given out one after the other, so one that is not known and too high may be newer than what this node has heard. It asks, once.</summary>
+    /// <summary>
+    /// Returns whether an unknown id may be newer than the local metadata. Ids are sequential, so that applies only to high ids. Starts one
+    /// quorum read per id.
+    /// </summary>
     private bool IsNews(SchemaRegistry registry, int id) =>
         (id >= registry.NextId || registry.IsIdCounterExhausted) && !HasCaughtUp((id, null));
 
@@ -216,7 +221,7 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
 
         if (asked.IsCompleted)
         {
-            lookUps.TryRemove(key, out _); // nobody could say: whoever comes next asks again
+            lookUps.TryRemove(key, out _); // the read failed; the next publish retries it
         }
 
         return false;
@@ -236,7 +241,7 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
 
     private static Error Mismatch(string reason) => new(ErrorCode.SchemaMismatch, reason.Length <= MaxReasonLength ? reason : reason[..MaxReasonLength] + "...");
 
-    /// <summary>That of the message before, which mostly is that of the next one.</summary>
+    /// <summary>Caches the previous message's schema, which the next message usually shares.</summary>
     private readonly record struct OpenedSchema(int Id, SchemaDocument? Document, bool IsInSubject = false, string? RecordName = null);
 
     /// <summary>The topic to which a batch is published.</summary>

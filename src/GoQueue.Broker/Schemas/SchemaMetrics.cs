@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 
 namespace GoQueue.Broker.Schemas;
 
-/// <summary>Instruments of messages that have to fit a schema, at the leaders of this node.</summary>
+/// <summary>Schema validation metrics for the partitions that this node leads.</summary>
 internal sealed class SchemaMetrics : IDisposable
 {
     private readonly Meter meter;

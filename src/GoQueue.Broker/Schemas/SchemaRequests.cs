@@ -7,10 +7,10 @@ using GoQueue.Schemas;
 
 namespace GoQueue.Broker.Schemas;
 
-/// <summary>Parses and compares schemas, and proposes what follows to the metadata log.</summary>
+/// <summary>Implements the schema registry: parses schemas, checks compatibility and proposes changes to the metadata log.</summary>
 internal sealed class SchemaRequests(BrokerEnvironment environment, IMetadataLog metadata, SchemaDocuments documents) : ISchemaRequests
 {
-    /// <summary>Each try is lost to a change of somebody else's.</summary>
+    /// <summary>Maximum attempts when concurrent changes conflict.</summary>
     private const int MaxTries = 100;
 
     public async ValueTask<Result<SchemaRegistry>> ReadAsync(CancellationToken cancellationToken) =>
@@ -20,7 +20,7 @@ internal sealed class SchemaRequests(BrokerEnvironment environment, IMetadataLog
     {
         if (metadata.Image.Schemas.TryGetSchema(id, out SchemaImage? schema))
         {
-            return schema; // without asking anybody: consumers have to read when the quorum is away
+            return schema; // no quorum read, so that consumers work while the quorum is unavailable
         }
 
         return !(await ReadAsync(cancellationToken)).TryGet(out SchemaRegistry? registry, out Error unsure) ? unsure
@@ -153,7 +153,7 @@ internal sealed class SchemaRequests(BrokerEnvironment environment, IMetadataLog
         return null;
     }
 
-    /// <summary>The registry as it is now, and the draft as it reads with what is there.</summary>
+    /// <summary>Reads the current registry and parses the draft against it.</summary>
     private async ValueTask<Result<(SchemaRegistry Registry, SchemaDocument Document)>> OpenAsync(string subject, SchemaDraft draft, CancellationToken cancellationToken)
     {
         if (!(await ReadAsync(cancellationToken)).TryGet(out SchemaRegistry? registry, out Error unsure))

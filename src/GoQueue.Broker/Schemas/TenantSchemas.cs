@@ -26,7 +26,7 @@ internal static class TenantSchemas
     /// A tenant other than the default one may not grow beyond the capacity that is still free, so it cannot fill the registry for the
     /// others. Null when there is capacity. Code: SchemaTooLarge.
     /// </summary>
-    /// <param name="newTextLength">Of the schema that is added; 0 when none is.</param>
+    /// <param name="newTextLength">The length of the schema being added; 0 if none.</param>
     public static Error? CheckCapacity(MetadataImage image, string subject, int newTextLength)
     {
         SchemaRegistry registry = image.Schemas;

@@ -7,12 +7,12 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Broker.Topics;
 
 /// <summary>
-/// Removes deleted topics for good: the controller does when their time is over, and a node whose disk is full takes the one that was deleted first before its time, because what is
-/// published now matters more.
+/// Permanently removes deleted topics. The controller removes them when their retention expires. A node with a full disk removes the oldest
+/// one early, because new publishes take priority.
 /// </summary>
 internal sealed class DeletedTopicRounds(NodeId self, BrokerEnvironment environment, PartitionTable partitions, IMetadataLog metadata)
 {
-    /// <summary>Logs take room in steps of 16 MiB: with less than a few of them some write is about to be refused.</summary>
+    /// <summary>The free space below which the disk counts as full. Logs grow in 16 MiB steps, so writes are then about to fail.</summary>
     public const long FullBelowBytes = 64L << 20;
 
     private static readonly TimeSpan interval = TimeSpan.FromSeconds(1);
@@ -34,7 +34,7 @@ internal sealed class DeletedTopicRounds(NodeId self, BrokerEnvironment environm
         }
         catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException && cancellationToken.IsCancellationRequested)
         {
-            // the end is asked for
+            // Shutting down.
         }
     }
 
@@ -48,7 +48,7 @@ internal sealed class DeletedTopicRounds(NodeId self, BrokerEnvironment environm
         UnixMillis now = UnixMillis.From(environment.Time);
         foreach (DeletedTopic due in deleted.All.Where(topic => topic.KeptUntil <= now))
         {
-            await metadata.ProposeAsync(new DeleteTopicCommand(due.Topic.Id), cancellationToken); // if it is not decided, the next round says it again
+            await metadata.ProposeAsync(new DeleteTopicCommand(due.Topic.Id), cancellationToken); // the next pass retries on failure
         }
     }
 

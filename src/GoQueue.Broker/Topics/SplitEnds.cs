@@ -8,16 +8,16 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Broker.Topics;
 
 /// <summary>
-/// When partitions were added, their keys left messages behind in the partitions that had them. The leader of such a parent says here up to where: then the new partition takes messages, and readers who keep the
-/// order of keys know when they may go on with it (Z2, ADR 0020).
+/// Records split offsets after partitions are added. Each parent's leader commits the offset at which the messages of its moved keys end.
+/// The new partition can then accept messages, and order-preserving consumers know when to start it (Z2, ADR 0020).
 /// </summary>
-/// <remarks>Whatever this forgets with its node, the next leader does from the beginning: the metadata says what is still to be ended.</remarks>
+/// <remarks>Keeps no durable state. A new leader starts over from the unfinished splits in the metadata.</remarks>
 internal sealed class SplitEnds(BrokerEnvironment environment, PartitionTable partitions, IMetadataLog metadata)
 {
-    /// <summary>Until what was not committed or decided is looked at again.</summary>
+    /// <summary>The retry interval for unfinished splits.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>How long messages wait for a parent without a leader before their senders hear of it: as for a leader of their own.</summary>
+    /// <summary>How long publishes wait for a leaderless parent before failing. Matches the wait for a partition's own leader.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     private readonly SortedSet<TopicId> splitting = [];
@@ -39,7 +39,7 @@ internal sealed class SplitEnds(BrokerEnvironment environment, PartitionTable pa
         }
         catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)
         {
-            // the end is asked for
+            // Shutting down.
         }
     }
 
@@ -65,10 +65,11 @@ internal sealed class SplitEnds(BrokerEnvironment environment, PartitionTable pa
         }
     }
 
-    /// <summary>True when something of what this node leads is left to do.</summary>
+    /// <summary>Tries to finish the splits of locally led partitions. Returns true if any remain.</summary>
     private async Task<bool> EndAllAsync(MetadataImage image, CancellationToken cancellationToken)
     {
-        await partitions.ReachedAsync(image.Version).UnlessCancelledAsync(cancellationToken); // from here on the parents refuse what comes too late
+        // from here on, parents reject publishes with stale routing
+        await partitions.ReachedAsync(image.Version).UnlessCancelledAsync(cancellationToken);
         bool isLeft = false;
         foreach (TopicId id in splitting)
         {
@@ -92,7 +93,9 @@ internal sealed class SplitEnds(BrokerEnvironment environment, PartitionTable pa
         return isLeft;
     }
 
-    /// <summary>False when it has to be tried again: it is not committed or not decided yet.</summary>
+    /// <summary>
+    /// Proposes a parent's split offset. Returns false if the log or the proposal is not committed yet and a retry is needed.
+    /// </summary>
     private async Task<bool> TryEndAsync(TopicPartition id, int count, CancellationToken cancellationToken)
     {
         if (!partitions.TryGet(id, out PartitionLoop? loop, out _) || loop.LeadingEpoch is var epoch && epoch == LeaderEpoch.None)
@@ -114,7 +117,7 @@ internal sealed class SplitEnds(BrokerEnvironment environment, PartitionTable pa
         return loop.HighWatermark >= parent.End && (await metadata.ProposeAsync(new EndSplitCommand(id, epoch, parent.End, count), cancellationToken)).IsOk;
     }
 
-    /// <summary>The version to wait behind from now on.</summary>
+    /// <summary>Waits for a metadata change or the retry interval, and returns the latest version seen.</summary>
     private async Task<long> WaitForChangeAsync(long version, bool isLeft, CancellationToken cancellationToken)
     {
         using CancellationTokenSource patience = new(isLeft ? Interval : Timeout.InfiniteTimeSpan, environment.Time);
@@ -125,13 +128,13 @@ internal sealed class SplitEnds(BrokerEnvironment environment, PartitionTable pa
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return version; // looked at again
+            return version; // time to retry
         }
     }
 
     private static bool IsWaiting(PartitionImage partition) => partition.Origin is { End.IsNone: true };
 
-    /// <param name="End">None of the keys that went elsewhere is at or behind it.</param>
-    /// <param name="Partitions">Of the topic.</param>
+    /// <param name="End">The split offset. No moved key has a message at or after it.</param>
+    /// <param name="Partitions">The topic's partition count.</param>
     private readonly record struct Parent(LeaderEpoch Epoch, Offset End, int Partitions);
 }

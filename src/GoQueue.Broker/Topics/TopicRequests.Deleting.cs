@@ -6,7 +6,7 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Topics;
 
-/// <content>Deleting topics, and bringing them back (docs/adr/0044).</content>
+/// <content>Deleting and restoring topics (docs/adr/0044).</content>
 internal sealed partial class TopicRequests
 {
     public async ValueTask<Result<TopicImage>> DeleteAsync(string name, CancellationToken cancellationToken)
@@ -27,7 +27,7 @@ internal sealed partial class TopicRequests
                 return deleted;
             }
 
-            // The one that was known here is gone already; another one may have its name now.
+            // The topic was already deleted. Retry, because a new topic may have its name.
         }
 
         return TooManyOthers(name);
@@ -45,7 +45,7 @@ internal sealed partial class TopicRequests
         foreach (TopicId id in doomed)
         {
             Result<TopicImage> erased = await ProposeAsync(new DeleteTopicCommand(id), cancellationToken);
-            if (!erased.IsOk && erased.Error.Code != ErrorCode.UnknownTopic) // which somebody else erased
+            if (!erased.IsOk && erased.Error.Code != ErrorCode.UnknownTopic) // UnknownTopic: erased concurrently
             {
                 return erased.Error;
             }

@@ -10,13 +10,18 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Topics;
 
-/// <summary>Settles the policy of a change (ids, ranges, leaders), proposes it, and answers when the partitions follow it.</summary>
-/// <param name="partitions">Null when none will follow, because nothing is really changed.</param>
+/// <summary>
+/// Builds topic commands (ids, hash ranges, leaders), proposes them, and responds once the local partitions reflect the change.
+/// </summary>
+/// <param name="partitions">Null for a dry run.</param>
 internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnvironment environment, IMetadataLog metadata, PartitionTable? partitions, DeadLetterTopicQuotas quotas) : ITopicRequests, IDeletedTopicRequests
 {
     private const int DefaultReplicationFactor = 3;
 
-    /// <summary>Of one change by callers who named no version. Each try is lost to a change of somebody else's, so this many callers at once come through.</summary>
+    /// <summary>
+    /// Maximum attempts for a change without an expected version. Each conflict means that another change succeeded, so this many
+    /// concurrent callers all succeed.
+    /// </summary>
     private const int MaxTries = 100;
 
     public async ValueTask<Result<TopicImage>> CreateAsync(CreateTopic request, CancellationToken cancellationToken)
@@ -90,8 +95,8 @@ internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnviron
         ChangeAsync(name, expectedVersion, topic => Addition(topic, total), cancellationToken);
 
     /// <summary>
-    /// Reads, makes a command of what was read, and proposes it. The version read travels in the command: a change in between makes the apply refuse,
-    /// never overwrite. A caller who named no version is not told of that: the change is made again from what is there now.
+    /// Performs a read-modify-write on a topic. The command carries the version read, so a concurrent change causes a rejection instead of
+    /// being overwritten. If the caller gave no expected version, retries automatically.
     /// </summary>
     private async ValueTask<Result<TopicImage>> ChangeAsync(
         string name, long? expectedVersion, Func<TopicImage, Result<MetadataCommand>> change, CancellationToken cancellationToken)
@@ -125,7 +130,7 @@ internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnviron
                 return refused;
             }
 
-            // Answered after it was applied here, so a refusal's newer version is in the image of the next try.
+            // The proposal completes after it is applied locally, so a retry sees the newer version.
             Result<TopicImage> changed = await ProposeAsync(command, cancellationToken);
             bool wasOvertaken = !changed.IsOk && (changed.Error.Code == ErrorCode.UnknownTopic || (expectedVersion is null && changed.Error.Code == ErrorCode.PreconditionFailed));
             if (!wasOvertaken)
@@ -163,8 +168,12 @@ internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnviron
             : noRoom;
     }
 
-    /// <summary>The defaults that depend on the cluster: three replicas where there are three nodes, and a minimum that survives the loss of one.</summary>
-    /// <remarks>Nodes that have joined the quorum count before their brokers are registered, so that a cluster that just formed does not begin with one replica.</remarks>
+    /// <summary>Returns the default settings with this node's configured retention.</summary>
+    /// <remarks>
+    /// <c>Replicated</c> adds the defaults that depend on the cluster: three replicas if there are three nodes, and a minimum ISR that
+    /// survives the loss of one. Quorum members count before they register as brokers, so that a newly formed cluster does not default to
+    /// one replica.
+    /// </remarks>
     private TopicSettings Usual() => TopicSettings.Default with
     {
         RetentionMillis = (long)options.DefaultRetention.TotalMilliseconds,
@@ -179,8 +188,9 @@ internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnviron
     }
 
     /// <summary>
-    /// Leader epochs begin above all that there were, because no command raises one by more than 1: a reader that comes with an epoch of a topic that was deleted is told when another one
-    /// was made under its name (E7), and does not go on in the middle of it.
+    /// Assigns replicas to new partitions. Leader epochs start at the metadata version, which exceeds all earlier epochs because no command
+    /// raises one by more than 1. A reader of a deleted topic thus gets an error (E7) instead of resuming in a re-created topic of the same
+    /// name.
     /// </summary>
     private Result<IReadOnlyList<PartitionImage>> Place(MetadataImage image, int firstIndex, IReadOnlyList<HashRange> ranges, int replicationFactor, TopicId topic)
     {
@@ -190,7 +200,7 @@ internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnviron
             : noRoom;
     }
 
-    /// <summary>On this node while no broker is registered, as on a node of its own that has not begun to be a cluster.</summary>
+    /// <summary>Chooses the replicas. Uses this node if no broker is registered, as on a standalone node.</summary>
     private Result<IReadOnlyList<PartitionImage>> PlaceReplicas(MetadataImage image, int firstIndex, IReadOnlyList<HashRange> ranges, int replicationFactor, TopicId topic)
     {
         if (image.Brokers.Count > 0)
@@ -206,8 +216,8 @@ internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnviron
     }
 
     /// <summary>
-    /// The topic, or a refusal that holds: what this node knows may be old, and "there is none" is final for the caller, so it is said only after a read of the quorum that was
-    /// asked after the request came (M5).
+    /// Finds a topic. Local metadata may be stale and UnknownTopic is final, so that error is returned only after a quorum read that
+    /// started after the request (M5).
     /// </summary>
     private async ValueTask<Result<TopicImage>> DescribeNowAsync(string name, CancellationToken cancellationToken)
     {
@@ -217,7 +227,9 @@ internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnviron
             : Describe(name);
     }
 
-    /// <summary>The topic as the command left it (or as it was when it was deleted): by now somebody else may have changed or deleted it again.</summary>
+    /// <summary>
+    /// Proposes a command and returns the topic as of that command, or its last state for a deletion. It may have changed again since.
+    /// </summary>
     private async ValueTask<Result<TopicImage>> ProposeAsync(MetadataCommand command, CancellationToken cancellationToken) =>
         await CompleteAsync(command, await quotas.ProposeAsync(metadata, command, cancellationToken), cancellationToken);
 

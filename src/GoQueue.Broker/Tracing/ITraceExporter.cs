@@ -1,6 +1,6 @@
 namespace GoQueue.Broker.Tracing;
 
-/// <summary>Gets every line that is written. Must not block, and keeps nothing of the bytes.</summary>
+/// <summary>Receives every trace line that is written. Must not block or retain the buffer.</summary>
 public interface ITraceExporter
 {
     /// <param name="lines">JSON objects, each ended by a line feed.</param>

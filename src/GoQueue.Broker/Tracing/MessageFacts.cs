@@ -4,20 +4,20 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Broker.Tracing;
 
-/// <summary>What a message says of itself that its steps tell: views of its bytes.</summary>
+/// <summary>The message details that trace events include, as views of the record's bytes.</summary>
 internal readonly ref struct MessageFacts
 {
     private const int LongestKey = 256;
 
     public UnixMillis Published { get; init; }
 
-    /// <summary>Empty for one that is no text, or too long.</summary>
+    /// <summary>The key; empty if it is not text or is too long.</summary>
     public ReadOnlySpan<byte> Key { get; init; }
 
-    /// <summary>Who made it; null when it does not say.</summary>
+    /// <summary>The producer's trace context, or null.</summary>
     public TraceContext? Context { get; init; }
 
-    /// <summary>Where a dead letter, or a message that was sent again, was before.</summary>
+    /// <summary>The previous location of a dead-lettered or redriven message.</summary>
     public ReadOnlySpan<byte> Source { get; init; }
 
     public static MessageFacts Of(in Record record)
@@ -42,7 +42,7 @@ internal readonly ref struct MessageFacts
         return new MessageFacts { Published = record.Timestamp, Key = record.Key.Length <= LongestKey && Utf8.IsValid(record.Key) ? record.Key : default, Context = context, Source = source };
     }
 
-    /// <summary>Of a batch with one message.</summary>
+    /// <summary>Copies the details from a single-message batch.</summary>
     public static KeptFacts? Keep(ReadOnlySpan<byte> batch)
     {
         using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
@@ -54,11 +54,11 @@ internal readonly ref struct MessageFacts
         return null;
     }
 
-    /// <summary>For when the bytes are gone.</summary>
+    /// <summary>Copies the details so that they outlive the batch.</summary>
     public KeptFacts Keep() => new(Published, Key.ToArray(), Context, Source.ToArray());
 }
 
-/// <summary>As <see cref="MessageFacts"/>, with bytes of its own.</summary>
+/// <summary>A copy of <see cref="MessageFacts"/> that owns its bytes.</summary>
 internal sealed record KeptFacts(UnixMillis Published, byte[] Key, TraceContext? Context, byte[] Source)
 {
     public MessageFacts Facts => new() { Published = Published, Key = Key, Context = Context, Source = Source };

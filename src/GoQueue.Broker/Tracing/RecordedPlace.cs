@@ -2,23 +2,23 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Tracing;
 
-/// <summary>What was recorded of a message while it stood at one place.</summary>
+/// <summary>The trace events of a message at one partition and offset.</summary>
 internal sealed class RecordedPlace(TraceLogId log, long offset)
 {
     private UnixMillis published = UnixMillis.None;
 
     public string Id => log.IdOf(new Offset(offset));
 
-    /// <summary>Default while nothing was found.</summary>
+    /// <summary>The location; default until an event is added.</summary>
     public TracePlace Name { get; private set; }
 
-    /// <summary>As the nodes told them: those of one node in their order.</summary>
+    /// <summary>The events as received. Each node's events are in order.</summary>
     public List<TraceEvent> Events { get; } = [];
 
-    /// <summary>Where the message was before, and went after.</summary>
+    /// <summary>The message's previous and next locations.</summary>
     public HashSet<string> Neighbours { get; } = [];
 
-    /// <summary>A dead letter, or what was sent again: not where the message began.</summary>
+    /// <summary>Whether this is a dead-lettered or redriven copy rather than the original.</summary>
     public bool IsCopy { get; private set; }
 
     public string? TraceParent { get; private set; }
@@ -57,7 +57,10 @@ internal sealed class RecordedPlace(TraceLogId log, long offset)
         });
     }
 
-    /// <summary>Of a message whose storing nobody recorded, because it had not failed yet, its own timestamp tells. The clock of its producer may be ahead.</summary>
+    /// <summary>
+    /// Synthesizes a Stored event from the message timestamp if tracing began only after a failure. Caps the time, because the producer's
+    /// clock may be ahead.
+    /// </summary>
     public void Complete()
     {
         if (!published.IsNone && !Events.Exists(static one => one.Step is TraceStep.Replicated or TraceStep.Scheduled))

@@ -4,12 +4,12 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Tracing;
 
-/// <summary>Tests lines against a question. Cheap looks at the bytes come first, because most lines are passed over.</summary>
+/// <summary>Matches trace lines against a query. Cheap byte checks come first, because most lines do not match.</summary>
 internal sealed class TraceFilter
 {
     private readonly TraceQuestion question;
     private readonly Dictionary<TraceLogId, List<long>>? places;
-    private readonly List<byte[]> texts = []; // all have to be there
+    private readonly List<byte[]> texts = []; // a line must contain all of these
     private readonly HashSet<string>? sources;
 
     public TraceFilter(TraceQuestion question)
@@ -68,7 +68,7 @@ internal sealed class TraceFilter
         && (question.TraceId is null || step.Messages.Any(message => message.TraceId == question.TraceId))
         && (isThere || step.Messages.Any(message => message.From is { } from && sources!.Contains(from)));
 
-    /// <summary>As the writer of the lines escapes it.</summary>
+    /// <summary>Adds a required text, escaped as in the trace files.</summary>
     private void AddText(string? text)
     {
         if (text is not null)

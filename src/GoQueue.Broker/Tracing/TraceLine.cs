@@ -5,7 +5,9 @@ using System.Text.Json.Serialization;
 
 namespace GoQueue.Broker.Tracing;
 
-/// <summary>One step of neighbouring messages as a line of the files of traces; docs/tracing.md has the fields. <see cref="TraceLines"/> writes it.</summary>
+/// <summary>
+/// One line of a trace file: an event for consecutive messages. Written by <see cref="TraceLines"/>; docs/tracing.md lists the fields.
+/// </summary>
 public sealed record TraceLine
 {
     private static readonly byte[] Beginning = "{\"log\":\""u8.ToArray();
@@ -30,13 +32,13 @@ public sealed record TraceLine
 
     public string? Group { get; init; }
 
-    /// <summary>Of a reset: tells its group from a later one of the same name.</summary>
+    /// <summary>For a reset, distinguishes the group from a later one with the same name.</summary>
     public string? GroupId { get; init; }
 
-    /// <summary>Of a reset: who asked for it.</summary>
+    /// <summary>For a reset, the requester.</summary>
     public string? By { get; init; }
 
-    /// <summary>It speaks of a group and a stretch of offsets, whatever these hold.</summary>
+    /// <summary>Whether this is a reset, which refers to a group and an offset range rather than to messages.</summary>
     [JsonIgnore]
     public bool IsReset => Step is TraceStep.Skipped or TraceStep.Rewound;
 
@@ -54,10 +56,10 @@ public sealed record TraceLine
 
     public long? Next { get; init; }
 
-    /// <summary>Those of which something is known.</summary>
+    /// <summary>Details of the messages for which any are known.</summary>
     public IReadOnlyList<TracedMessage> Messages { get => field ?? []; init; }
 
-    /// <summary>Null for a line that is torn, or that somebody else wrote.</summary>
+    /// <summary>Parses a line. Returns null if it is torn or in another format.</summary>
     public static TraceLine? Read(ReadOnlySpan<byte> line)
     {
         try
@@ -71,7 +73,7 @@ public sealed record TraceLine
         }
     }
 
-    /// <summary>The place of the messages, without a look at the rest: searches pass over most lines.</summary>
+    /// <summary>Parses only the log id and offset range, so that searches can skip most lines cheaply.</summary>
     internal static bool TryReadPlace(ReadOnlySpan<byte> line, out TraceRange place)
     {
         place = default;
@@ -101,27 +103,27 @@ public sealed record TraceLine
     }
 }
 
-/// <summary>What a step says of one of its messages.</summary>
+/// <summary>The details of one message in a trace event.</summary>
 public sealed record TracedMessage
 {
     public required long Offset { get; init; }
 
     public string? TraceParent { get; init; }
 
-    /// <summary>The second part of it.</summary>
+    /// <summary>The trace id field of <c>TraceParent</c>.</summary>
     [JsonIgnore]
     public string? TraceId => TraceParent is { Length: >= 35 } parent ? parent[3..35] : null;
 
     public string? Key { get; init; }
 
-    /// <summary>Of messages whose storing was not recorded: their timestamp.</summary>
+    /// <summary>The message timestamp, set if its append was not traced.</summary>
     public long? Published { get; init; }
 
-    /// <summary>The place that it had before, as a trace id.</summary>
+    /// <summary>The message's previous location, encoded as a trace id.</summary>
     public string? From { get; init; }
 }
 
-/// <summary>Neighbouring messages of a log.</summary>
+/// <summary>A range of consecutive messages in a log.</summary>
 internal readonly record struct TraceRange(TraceLogId Log, long First, long Count)
 {
     public bool Contains(long offset) => offset >= First && offset < First + Count;

@@ -9,8 +9,10 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Tracing;
 
-/// <summary>Writes steps as lines, with what the messages themselves say: who traces them, their key, where they were before. One thread.</summary>
-/// <param name="logOf">The log of a partition by the name of its topic, as headers have it; null when there is none.</param>
+/// <summary>
+/// Serializes trace events as JSON lines, including each message's trace context, key and previous location. Not thread-safe.
+/// </summary>
+/// <param name="logOf">Resolves a topic name and partition from a header to a log id; returns null if there is none.</param>
 internal sealed class TraceLines(string node, Func<string, int, TraceLogId?> logOf) : IDisposable
 {
     private static readonly JsonEncodedText[] Steps = [.. Enum.GetNames<TraceStep>().Select(static name => JsonEncodedText.Encode(JsonNamingPolicy.KebabCaseLower.ConvertName(name)))];
@@ -18,11 +20,11 @@ internal sealed class TraceLines(string node, Func<string, int, TraceLogId?> log
     private readonly ArrayBufferWriter<byte> lines = new(64 << 10);
     private readonly Utf8JsonWriter json = new(new ArrayBufferWriter<byte>(1), new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true });
 
-    private string topicName = string.Empty; // the one at hand: headers name others of the same tenant without it
+    private string topicName = string.Empty; // the current topic, which supplies the tenant prefix that headers omit
 
     public ReadOnlyMemory<byte> Written => lines.WrittenMemory;
 
-    /// <summary>Messages in them.</summary>
+    /// <summary>The number of messages in the written lines.</summary>
     public long Count { get; private set; }
 
     public void Clear()
@@ -31,11 +33,13 @@ internal sealed class TraceLines(string node, Func<string, int, TraceLogId?> log
         Count = 0;
     }
 
-    /// <summary>Whether the messages have to be read to write a step: only then is it known who made them. Acknowledging and the like find them by their place.</summary>
+    /// <summary>
+    /// Returns whether the messages must be read to get their trace context. Events such as acknowledgements are linked by offset alone.
+    /// </summary>
     public static bool NeedsMessages(TraceNote note, TraceSampling sampling) =>
         note.Message is null && (note.Step is TraceStep.Replicated or TraceStep.Nacked or TraceStep.Rejected or TraceStep.TimedOut or TraceStep.Expired or TraceStep.DeadLettered or TraceStep.Discarded || (sampling.IsFlagged && !note.IsForced));
 
-    /// <param name="batches">The messages, as far as they had to be read and could be.</param>
+    /// <param name="batches">The batches with the messages, if they were needed and readable.</param>
     public void Add(TraceNote note, TopicImage topic, string? group, IReadOnlyList<ReadOnlyMemory<byte>> batches)
     {
         topicName = topic.Name;
@@ -185,7 +189,7 @@ internal sealed class TraceLines(string node, Func<string, int, TraceLogId?> log
     {
         json.Reset(lines);
         json.WriteStartObject();
-        json.WriteString("log"u8, TraceLogId.Of(note.Partition).ToString()); // these three first: TraceLine.TryReadPlace
+        json.WriteString("log"u8, TraceLogId.Of(note.Partition).ToString()); // searches rely on these three fields coming first
         json.WriteNumber("offset"u8, first.Value);
         json.WriteNumber("count"u8, count);
         json.WriteNumber("time"u8, note.Time.Value);
@@ -240,7 +244,7 @@ internal sealed class TraceLines(string node, Func<string, int, TraceLogId?> log
         }
     }
 
-    /// <summary>Nothing for a message that says nothing.</summary>
+    /// <summary>Writes a message's details, unless it has none.</summary>
     private void AddMessage(TraceNote note, Offset offset, in MessageFacts message)
     {
         bool isNew = note.Step is TraceStep.Replicated or TraceStep.Scheduled;
@@ -274,7 +278,7 @@ internal sealed class TraceLines(string node, Func<string, int, TraceLogId?> log
         json.WriteEndObject();
     }
 
-    /// <summary>Of a text such as <c>orders/2/4711</c>.</summary>
+    /// <summary>Converts a location such as <c>orders/2/4711</c> to a trace id.</summary>
     private string? PlaceOf(ReadOnlySpan<byte> source)
     {
         string[] parts = Encoding.UTF8.GetString(source).Split('/');

@@ -5,7 +5,8 @@ using GoQueue.Core;
 namespace GoQueue.Broker.Tracing;
 
 /// <summary>
-/// A partition's log in one number that every node computes: a topic that is made again under the same name has others. With an offset behind it, it is the trace id of a message whose producer gave it none.
+/// A 64-bit id of a partition's log, which every node can compute. A re-created topic gets different ids. Followed by an offset, it forms
+/// the trace id of a message that has no producer trace context.
 /// </summary>
 internal readonly record struct TraceLogId(ulong Value)
 {
@@ -16,12 +17,12 @@ internal readonly record struct TraceLogId(ulong Value)
         Span<byte> topic = stackalloc byte[16];
         partition.Topic.Value.TryWriteBytes(topic);
         ulong mixed = Mix(BinaryPrimitives.ReadUInt64LittleEndian(topic) ^ Mix(BinaryPrimitives.ReadUInt64LittleEndian(topic[8..]) + (ulong)partition.Partition.Value));
-        return new TraceLogId(mixed == 0 ? 1 : mixed); // a trace id of zeros is none
+        return new TraceLogId(mixed == 0 ? 1 : mixed); // an all-zero trace id is invalid
     }
 
     public string IdOf(Offset offset) => string.Create(CultureInfo.InvariantCulture, $"{Value:x16}{offset.Value:x16}");
 
-    /// <summary>What such a trace id names; false for one that cannot be one.</summary>
+    /// <summary>Splits a trace id into log id and offset. Returns false if it cannot have that form.</summary>
     public static bool TryParse(ReadOnlySpan<char> id, out TraceLogId log, out Offset offset)
     {
         log = default;

@@ -2,13 +2,13 @@ using System.Text.Json;
 
 namespace GoQueue.Broker.Tracing;
 
-/// <summary>What a node answers: its figures in the first line, and the steps that were asked for.</summary>
-/// <param name="Steps">The newest first.</param>
+/// <summary>A node's response to a trace query: one line of statistics, then the matching events.</summary>
+/// <param name="Steps">The events, newest first.</param>
 internal sealed record TraceNodeAnswer(TraceNodeFigures Figures, IReadOnlyList<TraceLine> Steps)
 {
     public static readonly TraceNodeAnswer Nothing = new(new TraceNodeFigures(), []);
 
-    /// <summary>Null for what no node of this version says.</summary>
+    /// <summary>Parses a response. Returns null if the format is unrecognized.</summary>
     public static TraceNodeAnswer? Read(ReadOnlySpan<byte> answer)
     {
         int end = answer.IndexOf((byte)'\n');

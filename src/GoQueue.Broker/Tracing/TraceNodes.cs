@@ -4,10 +4,10 @@ using GoQueue.Metadata;
 
 namespace GoQueue.Broker.Tracing;
 
-/// <summary>Asks every node of the cluster what it has recorded, and answers the others for this one.</summary>
+/// <summary>Sends trace queries to all nodes and serves those from other nodes.</summary>
 internal sealed class TraceNodes
 {
-    /// <summary>Traces are for people: better without a node than after a long wait.</summary>
+    /// <summary>Short, because a partial trace is better than a long wait.</summary>
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(5);
 
     private readonly NodeId self;
@@ -15,7 +15,7 @@ internal sealed class TraceNodes
     private readonly IMetadataLog metadata;
     private readonly IPeerTransport? peers;
 
-    /// <param name="writer">Null on a node that records nothing; it asks the others all the same.</param>
+    /// <param name="writer">Null if tracing is disabled locally. Other nodes are still queried.</param>
     public TraceNodes(NodeId self, TraceWriter? writer, IMetadataLog metadata, IPeerTransport? peers)
     {
         this.self = self;
@@ -25,11 +25,11 @@ internal sealed class TraceNodes
         peers?.OnCall(PeerMessageKind.TraceQuestion, AnswerAsync);
     }
 
-    /// <summary>In order of node names. Null for one that did not answer.</summary>
+    /// <summary>Queries all nodes and returns the responses by node name, with null for a node that did not respond.</summary>
     public async ValueTask<IReadOnlyList<(NodeId Node, TraceNodeAnswer? Answer)>> AskAsync(TraceQuestion question, CancellationToken cancellationToken)
     {
         NodeId[] nodes = [.. metadata.Image.Brokers.Select(static broker => broker.Node).Append(self).Distinct().Order()];
-        List<Task<TraceNodeAnswer?>> asked = [.. nodes.Select(node => AskAsync(node, question, cancellationToken))]; // all at once
+        List<Task<TraceNodeAnswer?>> asked = [.. nodes.Select(node => AskAsync(node, question, cancellationToken))]; // concurrently
         List<(NodeId, TraceNodeAnswer?)> answers = [];
         for (int i = 0; i < nodes.Length; i++)
         {

@@ -2,20 +2,20 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Tracing;
 
-/// <summary>Something that happened to neighbouring messages, on its way to the files.</summary>
+/// <summary>A trace event for consecutive messages that is waiting to be written.</summary>
 internal sealed record TraceNote(TraceStep Step, TopicPartition Partition, Offset First, int Count, UnixMillis Time)
 {
-    /// <summary>Recorded whatever the topic says: of messages that failed, now or before.</summary>
+    /// <summary>Whether to record the event regardless of the topic's sampling, as for messages that have failed.</summary>
     public bool IsForced { get; init; }
 
     public GroupId? Group { get; init; }
 
     public string? Consumer { get; init; }
 
-    /// <summary>Of a reset: who asked for it.</summary>
+    /// <summary>For a reset, the requester.</summary>
     public string? By { get; init; }
 
-    /// <summary>Of an acknowledgement: it was part of a transaction, which may have stored the message elsewhere.</summary>
+    /// <summary>For an acknowledgement, whether it was part of a transaction, which may have republished the message.</summary>
     public bool IsInTransaction { get; init; }
 
     public int Attempt { get; init; }
@@ -24,18 +24,20 @@ internal sealed record TraceNote(TraceStep Step, TopicPartition Partition, Offse
 
     public UnixMillis Until { get; init; } = UnixMillis.None;
 
-    /// <summary>Of replicated messages: of their batch, so that no more is read than that; else 0.</summary>
+    /// <summary>For a Replicated event, the batch size, which limits the reread; otherwise 0.</summary>
     public int Bytes { get; init; }
 
-    /// <summary>Of replicated messages.</summary>
+    /// <summary>For a Replicated event, when the batch was received.</summary>
     public UnixMillis Received { get; init; } = UnixMillis.None;
 
-    /// <summary>Of replicated messages: when they were flushed here.</summary>
+    /// <summary>For a Replicated event, when the batch was flushed locally.</summary>
     public UnixMillis Stored { get; init; } = UnixMillis.None;
 
-    /// <summary>The offset that the first message has from now on, when it got another one in the partition; none else.</summary>
+    /// <summary>The first message's new offset if it moved within the partition; otherwise None.</summary>
     public Offset Next { get; init; } = Offset.None;
 
-    /// <summary>What the one message says, where it was at hand or no reader gets it; null: it is read from the log when that is needed.</summary>
+    /// <summary>
+    /// The details of a single message that was already decoded or cannot be fetched. If null, they are read from the log when needed.
+    /// </summary>
     public KeptFacts? Message { get; init; }
 }

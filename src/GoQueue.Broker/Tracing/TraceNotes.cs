@@ -5,7 +5,8 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Broker.Tracing;
 
 /// <summary>
-/// Steps that wait to be written. Who has one to tell asks <see cref="Wants"/> first, which reads no message and allocates nothing, and never waits: what does not fit is dropped and counted.
+/// A bounded buffer of unwritten trace events. Callers first check <see cref="Wants"/>, which neither reads messages nor allocates. Adding
+/// never blocks; overflow is dropped and counted.
 /// </summary>
 internal sealed class TraceNotes(TraceOptions options, TimeProvider time)
 {
@@ -14,13 +15,13 @@ internal sealed class TraceNotes(TraceOptions options, TimeProvider time)
 
     public UnixMillis Now => UnixMillis.From(time);
 
-    /// <summary>Messages of which a step was dropped.</summary>
+    /// <summary>The number of messages whose events were dropped.</summary>
     public long Dropped => Volatile.Read(ref dropped);
 
     public ChannelReader<TraceNote> Reader => waiting.Reader;
 
-    /// <summary>Whether a step of neighbouring messages is recorded.</summary>
-    /// <param name="failures">How often they failed before.</param>
+    /// <summary>Returns whether an event for these consecutive messages should be recorded.</summary>
+    /// <param name="failures">The messages' previous failure count.</param>
     public static bool Wants(TopicSettings topic, Offset first, int count, int failures) =>
         failures > 0 || (topic.Tracing.IsOn && (topic.Tracing.IsFlagged || topic.Tracing.NextPicked(first, 0, count) >= 0));
 

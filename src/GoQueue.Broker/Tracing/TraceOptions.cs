@@ -1,14 +1,16 @@
 namespace GoQueue.Broker.Tracing;
 
-/// <summary>What a node records of the life of messages.</summary>
+/// <summary>A node's message tracing settings.</summary>
 public sealed record TraceOptions
 {
-    /// <summary>Bytes that its files may take. 0, the default here, records nothing; the server has a default of its own.</summary>
+    /// <summary>The size limit of the trace files. The default here, 0, disables tracing; the server has its own default.</summary>
     public long MaxBytes { get; init; }
 
-    /// <summary>Steps of runs of messages that may wait to be written; more are dropped and counted. Default 65536, about 10 MiB.</summary>
+    /// <summary>
+    /// Maximum buffered events, each covering a run of messages. Overflow is dropped and counted. Default 65536, about 10 MiB.
+    /// </summary>
     public int MaxWaiting { get; init; } = 1 << 16;
 
-    /// <summary>Who else gets what is written.</summary>
+    /// <summary>Additional receivers of the written lines.</summary>
     public IReadOnlyList<ITraceExporter> Exporters { get; init; } = [];
 }

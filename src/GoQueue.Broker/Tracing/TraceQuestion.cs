@@ -2,13 +2,13 @@ using System.Text.Json;
 
 namespace GoQueue.Broker.Tracing;
 
-/// <summary>What one node asks another about what it has recorded. JSON, like the lines of the answer; everything that is given has to hold.</summary>
+/// <summary>A JSON query for another node's trace events. All given criteria must match.</summary>
 internal sealed record TraceQuestion
 {
-    /// <summary>Places as trace ids: only steps of these messages, and of those that came from there. Null: of any.</summary>
+    /// <summary>Locations encoded as trace ids. Matches the events of these messages and of their copies; null matches all.</summary>
     public IReadOnlyList<string>? Places { get; init; }
 
-    /// <summary>Only steps that name this trace id.</summary>
+    /// <summary>Matches only events with this trace id.</summary>
     public string? TraceId { get; init; }
 
     public string? Topic { get; init; }
@@ -22,10 +22,10 @@ internal sealed record TraceQuestion
 
     public IReadOnlyList<TraceStep>? Steps { get; init; }
 
-    /// <summary>The newest that fit. 0: only the figures of the node.</summary>
+    /// <summary>The maximum number of events, newest first. 0 returns only the node's statistics.</summary>
     public int MaxLines { get; init; }
 
-    /// <summary>Null for what no node of this version asks.</summary>
+    /// <summary>Parses a query. Returns null if the format is unrecognized.</summary>
     public static TraceQuestion? Read(ReadOnlySpan<byte> bytes)
     {
         try
@@ -41,7 +41,7 @@ internal sealed record TraceQuestion
     public byte[] Write() => JsonSerializer.SerializeToUtf8Bytes(this, TraceJson.Default.TraceQuestion);
 }
 
-/// <summary>First line of every answer.</summary>
+/// <summary>The node statistics in the first line of every response.</summary>
 internal sealed record TraceNodeFigures
 {
     public long Bytes { get; init; }

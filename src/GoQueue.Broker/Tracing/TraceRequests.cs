@@ -4,13 +4,13 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Tracing;
 
-/// <summary>Looks messages up in what all nodes have recorded.</summary>
+/// <summary>Looks up and searches message traces across all nodes.</summary>
 internal sealed class TraceRequests(TraceNodes nodes, IMetadataLog metadata) : ITraceRequests
 {
-    /// <summary>Looks further back when what was found is not what was asked for.</summary>
+    /// <summary>Maximum search passes. Each goes further back in time when too few candidates matched.</summary>
     private const int MaxLooks = 8;
 
-    /// <summary>Messages of one look beyond those that are asked for.</summary>
+    /// <summary>Extra candidates per pass, beyond the requested limit.</summary>
     private const int MoreCandidates = 100;
 
     public async ValueTask<TraceAnswer> GetAsync(string traceId, Func<string, bool>? maySee, CancellationToken cancellationToken)
@@ -59,7 +59,8 @@ internal sealed class TraceRequests(TraceNodes nodes, IMetadataLog metadata) : I
         return
         [
             .. resets.DistinctBy(static reset => reset.GroupId)
-                .Where(last => last is { Step: TraceStep.Skipped, Group: { } name } && image.FindGroup(name) is { IsOk: true } group && group.Value.Id.ToString() == last.GroupId) // not one of the same name that came later
+                // exclude a re-created group with the same name
+                .Where(last => last is { Step: TraceStep.Skipped, Group: { } name } && image.FindGroup(name) is { IsOk: true } group && group.Value.Id.ToString() == last.GroupId)
                 .Select(static last => new SkippingReset(last.Group!, last.By, new UnixMillis(last.Time))),
         ];
     }
@@ -77,7 +78,7 @@ internal sealed class TraceRequests(TraceNodes nodes, IMetadataLog metadata) : I
             }),
     ];
 
-    /// <summary>Finds messages whose lives may be what is looked for. The time before which to look next; 0 when there is nothing more.</summary>
+    /// <summary>Collects candidate messages. Returns the upper time bound for the next pass, or 0 if there are no more.</summary>
     private async ValueTask<long> ExpectAsync(TraceSurvey survey, TraceSearch search, long until)
     {
         if (search is { Topic: { } name, Partition: { } partition, Offset: { } place })
@@ -117,7 +118,7 @@ internal sealed class TraceRequests(TraceNodes nodes, IMetadataLog metadata) : I
         return 0;
     }
 
-    /// <summary>What must have happened for a message to be in a state; null when that is anything.</summary>
+    /// <summary>Returns the event kinds that lead to a status, or null if any can.</summary>
     private static TraceStep[]? StepsBehind(MessageStatus? status) => status switch
     {
         MessageStatus.Scheduled => [TraceStep.Scheduled, TraceStep.Moved],
@@ -137,7 +138,7 @@ internal sealed class TraceRequests(TraceNodes nodes, IMetadataLog metadata) : I
         && life.Events.Any(one => (search.From is not { } from || one.Time >= from) && (search.To is not { } to || one.Time < to)
             && (search.Topic is null || one.Place.Topic == search.Topic) && (search.Partition is null || one.Place.Partition == search.Partition));
 
-    /// <summary>Without what happened in topics that the caller may not see; null when nothing is left.</summary>
+    /// <summary>Removes events in topics that the caller may not see. Returns null if none remains.</summary>
     private static MessageTrace? Shown(MessageTrace life, Func<string, bool>? maySee)
     {
         if (maySee is null || life.Events.All(one => maySee(one.Place.Topic)))

@@ -4,16 +4,16 @@ using GoQueue.Storage.Directories;
 
 namespace GoQueue.Broker.Tracing;
 
-/// <summary>Looks at a line, without its line feed. False: that was enough.</summary>
+/// <summary>Visits a line, without its line feed. Returns false to stop.</summary>
 internal delegate bool TraceLineVisitor(ReadOnlySpan<byte> line);
 
 /// <summary>
-/// The files of traces: JSON Lines (docs/tracing.md), the oldest removed when they take more than they may. They are not flushed: a power loss may take the last seconds, and what is left of a torn
-/// line is passed over. Any thread; one at a time appends.
+/// Stores traces in JSON Lines files (docs/tracing.md) and deletes the oldest at the size limit. Files are not fsynced: a power loss may
+/// drop the last seconds, and torn lines are skipped. Thread-safe with a single appender.
 /// </summary>
 internal sealed class TraceStore
 {
-    /// <summary>How many files share the room: so much of it is lost when the oldest goes.</summary>
+    /// <summary>The number of files that share the size limit. Deleting the oldest drops that fraction of the history.</summary>
     private const int FilesInRoom = 8;
 
     private const int LookBytes = 64 << 10;
@@ -23,8 +23,8 @@ internal sealed class TraceStore
     private readonly ILogDirectory directory;
     private readonly long maxBytes;
     private readonly Lock gate = new();
-    private readonly SortedDictionary<long, long> lengths = []; // by number, oldest first; under the gate
-    private ILogFile? newest; // of who appends
+    private readonly SortedDictionary<long, long> lengths = []; // by file number, oldest first; guarded by gate
+    private ILogFile? newest; // used only by the appender
 
     public TraceStore(ILogDirectory directory, long maxBytes)
     {
@@ -51,14 +51,14 @@ internal sealed class TraceStore
     }
 
     /// <param name="lines">Each ended by a line feed.</param>
-    /// <exception cref="IOException">They are not there, or in part.</exception>
+    /// <exception cref="IOException">The write failed and may be partial.</exception>
     public void Append(ReadOnlySpan<byte> lines)
     {
         (long number, long length) = Newest();
         if (newest is null && length > 0)
         {
             newest = directory.Open(NameOf(number), writable: true);
-            lines = (byte[])[(byte)'\n', .. lines]; // what a crash left of the last line ends here
+            lines = (byte[])[(byte)'\n', .. lines]; // terminate any line torn by a crash
         }
 
         if (newest is null || length >= maxBytes / FilesInRoom)
@@ -78,7 +78,7 @@ internal sealed class TraceStore
         RemoveOldest();
     }
 
-    /// <summary>Lines from the newest on.</summary>
+    /// <summary>Visits the lines, newest first.</summary>
     public void Visit(TraceLineVisitor visit)
     {
         long[] numbers;
@@ -158,7 +158,7 @@ internal sealed class TraceStore
         }
     }
 
-    /// <summary>False when the visitor has had enough.</summary>
+    /// <summary>Visits one file. Returns false if the scan should stop.</summary>
     private bool Visit(long number, TraceLineVisitor visit)
     {
         byte[]? bytes = null;
@@ -167,7 +167,7 @@ internal sealed class TraceStore
             using ILogFile file = directory.Open(NameOf(number), writable: false);
             bytes = ArrayPool<byte>.Shared.Rent((int)Math.Min(file.Length, Array.MaxLength));
             ReadOnlySpan<byte> rest = bytes.AsSpan(0, file.Read(0, bytes.AsSpan(0, (int)Math.Min(file.Length, bytes.Length))));
-            rest = rest[..(rest.LastIndexOf((byte)'\n') + 1)]; // the last line may be about to be written
+            rest = rest[..(rest.LastIndexOf((byte)'\n') + 1)]; // the last line may be incomplete
             while (!rest.IsEmpty)
             {
                 rest = rest[..^1];
@@ -182,7 +182,7 @@ internal sealed class TraceStore
         }
         catch (FileNotFoundException)
         {
-            // removed meanwhile: so is everything older
+            // The file was deleted concurrently, and so were all older ones.
             return false;
         }
         finally

@@ -3,13 +3,13 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Tracing;
 
-/// <summary>Puts the lives of messages together: asks for their places, then for those that they came from and went to, until there are no more.</summary>
+/// <summary>Assembles message traces by querying their locations and then following links to previous and next locations.</summary>
 internal sealed class TraceSurvey(TraceNodes nodes, CancellationToken cancellationToken)
 {
-    /// <summary>Steps from one node in one answer.</summary>
+    /// <summary>Maximum events per node in one response.</summary>
     private const int MaxLines = 10_000;
 
-    /// <summary>A message may go to the dead letters and back; nobody sends it again for ever.</summary>
+    /// <summary>Maximum links to follow, since a message can be dead-lettered and redriven repeatedly.</summary>
     private const int MaxMoves = 32;
 
     private readonly Dictionary<string, RecordedPlace> places = [];
@@ -17,7 +17,7 @@ internal sealed class TraceSurvey(TraceNodes nodes, CancellationToken cancellati
 
     public HashSet<NodeId> Silent { get; } = [];
 
-    /// <summary>Wants to know of the message at a place, given as a trace id.</summary>
+    /// <summary>Adds a message location, encoded as a trace id, to be queried.</summary>
     public void Expect(string place)
     {
         if (TraceLogId.TryParse(place, out TraceLogId log, out Offset offset) && places.TryAdd(place, new RecordedPlace(log, offset.Value)))
@@ -26,13 +26,13 @@ internal sealed class TraceSurvey(TraceNodes nodes, CancellationToken cancellati
         }
     }
 
-    /// <summary>Steps of messages on all nodes, the newest first.</summary>
+    /// <summary>Returns the matching message events from all nodes, newest first.</summary>
     public async ValueTask<IReadOnlyList<TraceLine>> AskAsync(TraceQuestion question) => [.. (await AskForLinesAsync(question)).Where(static line => !line.IsReset)];
 
-    /// <summary>The resets of groups that went over a place, given as a trace id; the newest first.</summary>
+    /// <summary>Returns the offset resets that crossed a location, given as a trace id, newest first.</summary>
     public async ValueTask<IReadOnlyList<TraceLine>> AskForResetsAsync(string place) => [.. (await AskForLinesAsync(new TraceQuestion { Places = [place] })).Where(static line => line.IsReset)];
 
-    /// <summary>The lives of all messages that are expected.</summary>
+    /// <summary>Returns the traces of all added messages.</summary>
     public async ValueTask<IReadOnlyList<MessageTrace>> FollowAsync()
     {
         for (int moves = 0; moves < MaxMoves && unasked.Count > 0; moves++)
@@ -80,7 +80,7 @@ internal sealed class TraceSurvey(TraceNodes nodes, CancellationToken cancellati
             }
         }
 
-        return [.. steps.OrderByDescending(static step => step.Time)]; // those of one node stay as they are
+        return [.. steps.OrderByDescending(static step => step.Time)]; // a stable sort keeps each node's order
     }
 
     private List<MessageTrace> Join()
@@ -128,7 +128,8 @@ internal sealed class TraceSurvey(TraceNodes nodes, CancellationToken cancellati
     private static MessageTrace ToTrace(List<RecordedPlace> life)
     {
         RecordedPlace[] places = [.. life.OrderBy(static one => one.Events[0].Time).ThenBy(static one => one.IsCopy)];
-        TraceEvent[] events = [.. places.SelectMany(static one => one.Events).OrderBy(static one => one.Time)]; // keeps those of one time in their order
+        // a stable sort keeps simultaneous events in order
+        TraceEvent[] events = [.. places.SelectMany(static one => one.Events).OrderBy(static one => one.Time)];
         string? parent = places.Select(static one => one.TraceParent).FirstOrDefault(static one => one is not null);
         return new MessageTrace(parent?[3..35] ?? places[0].Id, places[0].Name, StatusOf(events), events) { TraceParent = parent, Key = places.Select(static one => one.Key).FirstOrDefault(static one => one is not null) };
     }

@@ -11,11 +11,15 @@ using GoQueue.Storage.Directories;
 namespace GoQueue.Broker.Tracing;
 
 /// <summary>
-/// Writes the steps that wait, some at a time, and answers from what is written. Reads the messages that a step speaks of from their log, where they are anyway: nobody carries them here.
+/// Writes buffered trace events in batches and serves queries from the files. Message details are read from the partition log instead of
+/// being carried in the events.
 /// </summary>
 internal sealed class TraceWriter : IDisposable
 {
-    /// <summary>How long steps gather: a write each would cost more than the rest. Messages that are read again are still in memory then, even at full speed.</summary>
+    /// <summary>
+    /// How long events are batched, since one write per event would dominate the cost. Short enough that their messages are still cached at
+    /// full throughput.
+    /// </summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Bytes of lines in one write.</summary>
@@ -40,7 +44,7 @@ internal sealed class TraceWriter : IDisposable
     private readonly IMetadataLog metadata;
     private readonly BrokerEnvironment environment;
     private readonly ITurnScheduler disk;
-    private readonly SemaphoreSlim turn = new(1, 1); // the loop, or a question that wants what has just happened
+    private readonly SemaphoreSlim turn = new(1, 1); // held by the loop, or by a query that flushes recent events
     private volatile Func<bool>? isStopOver;
     private long recorded;
     private long droppedAtStop;
@@ -83,7 +87,7 @@ internal sealed class TraceWriter : IDisposable
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // the end is asked for
+            // Shutting down.
         }
 
         await WriteWaitingAsync();
@@ -99,7 +103,9 @@ internal sealed class TraceWriter : IDisposable
         });
     }
 
-    /// <summary>Everything that happened before the question is in the answer: one line with the figures of the node, then steps, the newest first.</summary>
+    /// <summary>
+    /// Serves a query, including all events that preceded it. Returns one line of node statistics, then the events, newest first.
+    /// </summary>
     public async ValueTask<byte[]> AnswerAsync(TraceQuestion question)
     {
         await WriteWaitingAsync();
@@ -253,7 +259,7 @@ internal sealed class TraceWriter : IDisposable
         }
         catch (IOException failure)
         {
-            store.Close(); // the next write looks where the file ends
+            store.Close(); // the next write reopens the file
             return failure;
         }
     }

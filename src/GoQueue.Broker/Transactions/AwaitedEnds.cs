@@ -7,8 +7,8 @@ using GoQueue.Metadata.Transactions;
 namespace GoQueue.Broker.Transactions;
 
 /// <summary>
-/// Requests that came while the producer's transaction before was still being ended. They go on at once when this node completes it. When another node does, they see it after a pause: changes of
-/// transactions wake nobody who waits for the image.
+/// Parks requests that arrive while the producer's previous transaction is still completing. They resume immediately if this node completes
+/// it. Otherwise they poll with a backoff, because transaction changes do not wake metadata waiters.
 /// </summary>
 internal sealed class AwaitedEnds(IMetadataLog metadata, TimeProvider time)
 {
@@ -17,13 +17,14 @@ internal sealed class AwaitedEnds(IMetadataLog metadata, TimeProvider time)
 
     private readonly ConcurrentDictionary<ProducerId, TaskCompletionSource> awaited = new();
 
-    /// <summary>True when no transaction of the producer is being ended; false when the time is over first.</summary>
+    /// <summary>Waits until the producer has no completing transaction. Returns false on timeout.</summary>
     public async Task<bool> WaitAsync(ProducerId producer, TimeSpan atMost, CancellationToken cancellationToken)
     {
         long started = time.GetTimestamp();
         for (TimeSpan pause = FirstPause; time.GetElapsedTime(started) < atMost; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
         {
-            TaskCompletionSource woken = awaited.GetOrAdd(producer, static _ => new(TaskCreationOptions.RunContinuationsAsynchronously)); // before the look, so that no end is missed
+            // register before checking, so that no wake-up is missed
+            TaskCompletionSource woken = awaited.GetOrAdd(producer, static _ => new(TaskCreationOptions.RunContinuationsAsynchronously));
             bool isEnding = metadata.Image.Transactions.TryGet(producer, out TransactionImage? known) && known.IsEnding;
             await woken.CompletedAsync(isEnding ? pause : TimeSpan.Zero, time, cancellationToken);
             awaited.TryRemove(new KeyValuePair<ProducerId, TaskCompletionSource>(producer, woken));
@@ -37,7 +38,7 @@ internal sealed class AwaitedEnds(IMetadataLog metadata, TimeProvider time)
         return false;
     }
 
-    /// <summary>The image shows that its end is complete.</summary>
+    /// <summary>Wakes a producer's waiters once the image shows its transaction as complete.</summary>
     public void Wake(ProducerId producer)
     {
         if (awaited.TryRemove(producer, out TaskCompletionSource? woken))

@@ -3,20 +3,23 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Transactions;
 
-/// <summary>Where the leaders of partitions learn whether a transaction may write to them, and its coordinator that it does (docs/rules.md T4).</summary>
+/// <summary>
+/// Lets partition leaders verify that a transaction may write, and register the partition with the coordinator (docs/rules.md T4).
+/// </summary>
 public interface ITransactionRegistry
 {
     /// <summary>
-    /// None when the transaction is open and its coordinator knows, for good, that it has something in the partition: then the partition gets a marker at its end. Asked before the first write
-    /// and after a change of the leader; quick when it was registered before. Codes: UnknownTransaction (nobody began it), InvalidProducerEpoch (fenced by a newer client),
-    /// TransactionEnded, ConcurrentTransactions (retriable: the one before has its decision and not all of its markers), and those of the metadata log.
+    /// Durably adds the partition to an open transaction, so that it gets an end marker. Called before the first write and after a leader
+    /// change; fast if already registered. Returns None on success. Errors: UnknownTransaction (never begun), InvalidProducerEpoch
+    /// (fenced), TransactionEnded, ConcurrentTransactions (retriable: the previous transaction's markers are pending), and those of the
+    /// metadata log.
     /// </summary>
-    /// <param name="transaction">A producer at one epoch is one transaction.</param>
+    /// <param name="transaction">The producer id and epoch, which identify one transaction.</param>
     ValueTask<Error> RegisterAsync(ProducerIdentity transaction, TopicPartition partition, CancellationToken cancellationToken);
 
     /// <summary>
-    /// The transaction has been open in the partition for a moment: its coordinator counts its time from now on, if it did not know. False when that cannot be said now. Asked apart from the first
-    /// write, which need not wait for it when the transaction goes on where the one before was.
+    /// Reports that the transaction is open, so that the coordinator starts its timeout if it has not yet. Returns false on failure.
+    /// Separate from the first write, which need not wait if the transaction reuses its predecessor's partitions.
     /// </summary>
     ValueTask<bool> ReportAsync(ProducerIdentity transaction, TopicPartition partition);
 }

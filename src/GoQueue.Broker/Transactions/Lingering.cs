@@ -1,28 +1,32 @@
 namespace GoQueue.Broker.Transactions;
 
 /// <summary>
-/// When small transactions wait for each other. Each takes three replicated rounds, and a round costs nearly the same for one transaction as for twenty. Where processors are idle that does no harm. Where they
-/// are not, fewer and larger rounds get every transaction through sooner (docs/adr/0024).
+/// Decides when small transactions linger to be batched. Each needs three replication rounds, and a round costs about the same for one
+/// transaction as for twenty. That is harmless with idle CPUs. With busy CPUs, fewer and larger rounds complete every transaction sooner
+/// (docs/adr/0024).
 /// </summary>
 internal static class Lingering
 {
-    /// <summary>Batches wait so long at a partition, unless something else is written there.</summary>
+    /// <summary>How long batches linger at a partition, unless another write starts a turn.</summary>
     public static readonly TimeSpan OfBatches = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>Between two commands of the metadata log, unless <see cref="EnoughDecisions"/> are there sooner.</summary>
+    /// <summary>The linger time between metadata commands, unless <see cref="EnoughDecisions"/> changes arrive sooner.</summary>
     public static readonly TimeSpan OfDecisions = TimeSpan.FromMilliseconds(12);
 
-    /// <summary>Fewer transactions side by side have nothing to share.</summary>
+    /// <summary>With fewer concurrent transactions, batching gains nothing.</summary>
     private const int MinTransactions = 4;
 
-    /// <summary>So many are worth a round already.</summary>
+    /// <summary>With more concurrent transactions, rounds are large enough without lingering.</summary>
     private const int MaxTransactions = 250;
 
-    /// <param name="transactions">Open in the partition, or changed by the last command.</param>
-    /// <param name="isMachineBusy">Of <see cref="BrokerEnvironment.IsMachineBusy"/>.</param>
+    /// <param name="transactions">The number of transactions open in the partition, or changed by the last command.</param>
+    /// <param name="isMachineBusy">See <see cref="BrokerEnvironment.IsMachineBusy"/>.</param>
     public static bool Pays(int transactions, Func<bool> isMachineBusy) => transactions is >= MinTransactions and <= MaxTransactions && isMachineBusy();
 
-    /// <summary>Half of the clients are decided while the other half writes, so the processors have work during the flushes of either.</summary>
-    /// <param name="transactions">Open in the cluster, or about to be.</param>
+    /// <summary>
+    /// Returns the batch size that ends lingering. Half of the clients commit while the other half write, which keeps the CPUs busy during
+    /// either half's fsyncs.
+    /// </summary>
+    /// <param name="transactions">The number of transactions in the cluster that are open or about to open.</param>
     public static int EnoughDecisions(int transactions) => transactions / 2;
 }

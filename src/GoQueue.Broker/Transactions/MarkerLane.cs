@@ -5,7 +5,9 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Transactions;
 
-/// <summary>The way of markers to one partition: those of all transactions that end while some are on their way go together in the next request.</summary>
+/// <summary>
+/// Batches the transaction markers for one partition. Markers queued while a request is in flight share the next request.
+/// </summary>
 internal sealed class MarkerLane(TopicPartition partition, IPartitionRoutes routes, CancellationToken stopping)
 {
     private const int MaxTogether = 1000;
@@ -14,7 +16,7 @@ internal sealed class MarkerLane(TopicPartition partition, IPartitionRoutes rout
     private readonly Queue<Batch> waiting = new();
     private bool isSending;
 
-    /// <summary>None when the partition has the marker for good. Codes: those of the operation.</summary>
+    /// <summary>Sends a marker. Returns None once it is committed, or the operation's error.</summary>
     public Task<Error> SendAsync(EndOrder order)
     {
         Batch mine;
@@ -39,10 +41,10 @@ internal sealed class MarkerLane(TopicPartition partition, IPartitionRoutes rout
         return mine.Answer.Task;
     }
 
-    /// <summary>Never fails: whoever waits gets the failure.</summary>
+    /// <summary>Drains the queue. Never throws; errors go to the waiting callers.</summary>
     private async Task SendAllAsync()
     {
-        await Task.Yield(); // one decision ends many transactions: their markers go together
+        await Task.Yield(); // one metadata commit ends many transactions; let their markers queue first
         while (Take() is { } batch)
         {
             try

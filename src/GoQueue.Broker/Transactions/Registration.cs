@@ -6,8 +6,8 @@ using GoQueue.Core.Records;
 namespace GoQueue.Broker.Transactions;
 
 /// <summary>
-/// One transaction at one partition's leader. Until its coordinator has said that it may write here, what it writes waits, and keeps its order: a batch that overtook the first one would open
-/// something that nobody ever closes (docs/rules.md T4).
+/// A transaction's registration at one partition leader. Queues writes in order until the coordinator accepts the partition. A write that
+/// bypassed the registration could open a transaction that never gets a marker (docs/rules.md T4).
 /// </summary>
 internal sealed class Registration(ProducerIdentity transaction, LeaderEpoch leadership, TimeSpan began, TransactionStorageQuota quota)
 {
@@ -17,20 +17,20 @@ internal sealed class Registration(ProducerIdentity transaction, LeaderEpoch lea
     private readonly Queue<(PublishRequest Request, TaskCompletionSource<PublishReceipt> Answer)> waiting = new();
     private readonly TaskCompletionSource<Error> outcome = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly SortedSet<GroupId> groups = [];
-    private Error refusal; // before isDone
+    private Error refusal; // written before isDone
     private volatile bool isDone;
 
     public LeaderEpoch Leadership => leadership;
 
     public ProducerIdentity Transaction => transaction;
 
-    /// <summary>When its first write came here, by the clock that never jumps.</summary>
+    /// <summary>The monotonic time of the first write.</summary>
     public TimeSpan Began => began;
 
-    /// <summary>Its coordinator knows, or is being told, that it is open.</summary>
+    /// <summary>Whether the transaction has been, or is being, reported to its coordinator as open.</summary>
     public bool IsReported { get; set; }
 
-    /// <summary>Groups that the transaction has something to say to.</summary>
+    /// <summary>The consumer groups that the transaction affects.</summary>
     public IReadOnlyCollection<GroupId> Groups
     {
         get
@@ -42,7 +42,7 @@ internal sealed class Registration(ProducerIdentity transaction, LeaderEpoch lea
         }
     }
 
-    /// <summary>None when it may write here.</summary>
+    /// <summary>Completes with None if the transaction may write to the partition.</summary>
     public Task<Error> Outcome => outcome.Task;
 
     public void Add(GroupId group)
@@ -55,7 +55,7 @@ internal sealed class Registration(ProducerIdentity transaction, LeaderEpoch lea
 
     public bool IsOf(ProducerIdentity other, LeaderEpoch epoch) => transaction == other && leadership == epoch;
 
-    /// <summary>The other one is a late write of an earlier transaction.</summary>
+    /// <summary>Returns whether this transaction is newer than the given one, whose write arrived late.</summary>
     public bool IsBehind(ProducerIdentity other, LeaderEpoch epoch) => transaction.Epoch > other.Epoch && leadership == epoch;
 
     public ValueTask<PublishReceipt> PublishAsync(PartitionLoop partition, in PublishRequest request)
@@ -83,7 +83,7 @@ internal sealed class Registration(ProducerIdentity transaction, LeaderEpoch lea
         return PublishNow(partition, request);
     }
 
-    /// <summary>The coordinator has answered: what waited goes to the partition, or is refused.</summary>
+    /// <summary>Applies the coordinator's response by publishing or rejecting the queued batches.</summary>
     public void End(PartitionLoop partition, Error refused)
     {
         lock (gate)

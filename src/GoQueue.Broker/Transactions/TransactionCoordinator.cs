@@ -11,12 +11,12 @@ using GoQueue.Metadata.Transactions;
 namespace GoQueue.Broker.Transactions;
 
 /// <summary>
-/// Transactions on any node: what is asked is decided in the metadata log, and the node that asked for an end carries it out. What nobody finishes, or nobody ends, is for the
-/// <see cref="TransactionKeeper"/> of the transactional id. Nothing of a transaction is only in memory.
+/// Coordinates transactions on any node. Decisions are committed to the metadata log, and the node that requested an end writes the
+/// markers. The <see cref="TransactionKeeper"/> handles unfinished and timed-out transactions. No transaction state exists only in memory.
 /// </summary>
 internal sealed class TransactionCoordinator : ITransactionRequests, ITransactionRegistry
 {
-    /// <summary>How long a write waits for the end of the producer's transaction before (docs/rules.md T6).</summary>
+    /// <summary>How long a write waits for the producer's previous transaction to complete (docs/rules.md T6).</summary>
     private static readonly TimeSpan WriteWait = TimeSpan.FromSeconds(2);
 
     private readonly TransactionOptions options;
@@ -37,10 +37,10 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
 
     private TimeProvider Time => environment.Time;
 
-    /// <summary>A transaction is open that should have ended by then.</summary>
+    /// <summary>Returns whether any open transaction has timed out by the given time.</summary>
     public bool HasOverdue(UnixMillis time) => metadata.Image.Transactions.Open.Any(transaction => transaction.StartedAt.Value + transaction.TimeoutMillis <= time.Value);
 
-    /// <summary>From now on this node ends transactions, which needs a way to the partitions, and looks after those of its own transactional ids.</summary>
+    /// <summary>Enables marker writing, which needs the routes, and starts monitoring this node's transactional ids.</summary>
     public void Start(NodeId self, IPartitionRoutes routes)
     {
         markers = new TransactionMarkers(metadata, log, routes, Time, stopping.Token);
@@ -107,7 +107,7 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
             return IdentityOf(ended.Value.Current);
         }
 
-        // The last transaction of a producer id: another id has followed, and only the transactional id still leads there.
+        // After a producer id's last transaction, a new id replaces it. Only the transactional id then finds the outcome.
         return ended.Error.Code == ErrorCode.UnknownTransaction && log.Newest.TryGet(transaction.TransactionalId, out TransactionImage? known) && known.Ended == id
             ? isCommit == (known.EndedAs == TransactionEnd.Committed) ? IdentityOf(known.Current) : known.RefuseUse(id) ?? ended.Error
             : ended.Error;
@@ -127,7 +127,7 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
             : await RegisterAsync(new TransactionChange.Register(IdOf(transaction.Producer), inOrder) { Opens = transaction.Opens }, cancellationToken);
     }
 
-    /// <summary>For the leaders of partitions.</summary>
+    /// <summary>Registers a partition on behalf of its leader.</summary>
     public async ValueTask<Error> RegisterAsync(ProducerIdentity transaction, TopicPartition partition, CancellationToken cancellationToken)
     {
         TransactionId id = IdOf(transaction);
@@ -153,7 +153,7 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
     {
         Error known = Check(transaction);
         return known.Code is ErrorCode.None or ErrorCode.ConcurrentTransactions ? default
-            : await environment.CatchUpAsync(cancellationToken) is { } unsure ? unsure // a refusal is said only after a look at what others know
+            : await environment.CatchUpAsync(cancellationToken) is { } unsure ? unsure // reject only after a quorum read
             : Check(transaction) is var now && now.Code == ErrorCode.ConcurrentTransactions ? default : now;
     }
 
@@ -172,7 +172,7 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
                 : (TransactionImage?)null;
         }
 
-        // Noted a few times in a session, whatever the client's pace.
+        // Persist heartbeats only a few times per session timeout, however often the client sends them.
         UnixMillis now = UnixMillis.From(Time);
         if (known.Current == IdOf(producer) && (known.State != TransactionState.Ongoing || now.Value - known.HeardAt.Value < options.SessionTimeout.TotalMilliseconds / 10))
         {
@@ -222,7 +222,7 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
     private async ValueTask<Error> RegisterAsync(TransactionChange.Register register, CancellationToken cancellationToken) =>
         (await ApplyAfterEndAsync(register, register.Id.Producer, WriteWait, cancellationToken)).Error;
 
-    /// <summary>A change that comes while the producer's transaction before is still being ended is proposed again when that is done.</summary>
+    /// <summary>Applies a change. If the producer's previous transaction is still completing, waits for it and retries.</summary>
     private async ValueTask<Result<TransactionImage>> ApplyAfterEndAsync(TransactionChange change, ProducerId producer, TimeSpan atMost, CancellationToken cancellationToken)
     {
         long started = Time.GetTimestamp();
@@ -236,7 +236,9 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
         return applied;
     }
 
-    /// <summary>Waits until every partition shows the end, and no longer than is good: it is decided, and the rest follows by itself.</summary>
+    /// <summary>
+    /// Waits a limited time for all markers. The outcome is already final, and remaining markers are written in the background.
+    /// </summary>
     private async ValueTask<TransactionImage> FinishAsync(TransactionImage ending, CancellationToken cancellationToken)
     {
         Invariant.Check(markers is not null, "transactions end once the partitions can be reached");
@@ -256,7 +258,7 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
         !log.Newest.TryGet(transaction.TransactionalId, out TransactionImage? known) ? Unknown(transaction.TransactionalId)
         : RefuseName(transaction) ?? known.RefuseUse(IdOf(transaction.Producer)) ?? default;
 
-    /// <summary>When the producer is known under another transactional id.</summary>
+    /// <summary>Returns an error if the transactional id is invalid or the producer belongs to another one.</summary>
     private Error? RefuseName(TransactionReference transaction) =>
         TransactionName.Validate(transaction.TransactionalId) is { } wrong ? wrong
         : log.Newest.TryGet(transaction.Producer.Id, out TransactionImage? known) && known.Name != transaction.TransactionalId

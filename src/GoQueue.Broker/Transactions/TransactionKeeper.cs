@@ -7,12 +7,13 @@ using GoQueue.Metadata.Transactions;
 namespace GoQueue.Broker.Transactions;
 
 /// <summary>
-/// Looks after the transactional ids that are this node's, as <see cref="Coordinators"/> says: aborts what is open for too long or whose producer fell silent (T9), finishes what another node
-/// decided and did not carry out, and forgets ids that nobody uses. All it needs is in the metadata, so another node goes on where this one stops.
+/// Monitors the transactional ids that <see cref="Coordinators"/> assigns to this node. Aborts transactions that time out or stop sending
+/// heartbeats (T9), writes markers that another node left unwritten, and expires idle ids. All its input is in the metadata, so another
+/// node can take over.
 /// </summary>
 internal sealed class TransactionKeeper(NodeId self, TransactionOptions options, BrokerEnvironment environment, IMetadataLog metadata, TransactionLog log, TransactionMarkers markers)
 {
-    /// <summary>Looks for idle ids in so many parts of their retention, and forgets as many at once.</summary>
+    /// <summary>Checks for idle ids per retention period, and the maximum number expired per check.</summary>
     private const int LooksPerRetention = 1000;
     private const int MaxForgotten = 1000;
 
@@ -37,7 +38,7 @@ internal sealed class TransactionKeeper(NodeId self, TransactionOptions options,
         }
         catch (OperationCanceledException)
         {
-            // the end of it is asked for
+            // Shutting down.
         }
     }
 
@@ -66,8 +67,8 @@ internal sealed class TransactionKeeper(NodeId self, TransactionOptions options,
     }
 
     /// <summary>
-    /// Times follow the clock that never jumps. Those in the metadata come from nodes whose clocks may be wrong, and only tell how old something is that is new here: at most as old as the last
-    /// look, unless this node has just started.
+    /// Tracks a transaction's age on the monotonic clock. Metadata timestamps may come from skewed clocks, so they only estimate the age of
+    /// a newly seen state. That age is capped at the time since the last check, except at startup.
     /// </summary>
     private Seen Follow(TransactionImage transaction)
     {
@@ -88,13 +89,14 @@ internal sealed class TransactionKeeper(NodeId self, TransactionOptions options,
     private bool IsDue(TransactionImage transaction, Seen since) => transaction.State switch
     {
         TransactionState.Ongoing => Now - since.Began >= TimeSpan.FromMilliseconds(transaction.TimeoutMillis) || (!transaction.HeardAt.IsNone && Now - since.Heard >= options.SessionTimeout),
-        TransactionState.Ready => Now - since.Began >= options.NextWait + TimeSpan.FromMilliseconds(transaction.TimeoutMillis), // its client may have begun it, and works before it writes
+        // the client may have begun it without writing yet
+        TransactionState.Ready => Now - since.Began >= options.NextWait + TimeSpan.FromMilliseconds(transaction.TimeoutMillis),
         _ => Now - since.Began >= options.TakeOverDelay,
     };
 
     private bool IsMine(MetadataImage image, TransactionImage transaction) => coordinators.Of(image, transaction.Name) == self;
 
-    /// <summary>Never fails. What does not work out is tried again with the next look.</summary>
+    /// <summary>Aborts a timed-out transaction. Never throws; the next tick retries.</summary>
     private async Task AbortAsync(TransactionImage transaction)
     {
         lock (ending)
@@ -132,13 +134,13 @@ internal sealed class TransactionKeeper(NodeId self, TransactionOptions options,
         {
             if (IsMine(image, idle))
             {
-                _ = log.ApplyAsync(new TransactionChange.Expire(idle.Current)); // refused when it was used meanwhile
+                _ = log.ApplyAsync(new TransactionChange.Expire(idle.Current)); // rejected if the id was used meanwhile
             }
         }
     }
 
-    /// <param name="Began">When it got into its state.</param>
-    /// <param name="HeardAt">As the metadata says; what counts is that it changes.</param>
-    /// <param name="Heard">When that was.</param>
+    /// <param name="Began">The monotonic time at which the transaction entered its state.</param>
+    /// <param name="HeardAt">The heartbeat timestamp in the metadata, used to detect a new heartbeat.</param>
+    /// <param name="Heard">The monotonic time of that heartbeat.</param>
     private readonly record struct Seen(TimeSpan Began, UnixMillis HeardAt, TimeSpan Heard);
 }

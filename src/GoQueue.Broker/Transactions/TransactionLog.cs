@@ -7,30 +7,36 @@ using GoQueue.Metadata.Transactions;
 namespace GoQueue.Broker.Transactions;
 
 /// <summary>
-/// Changes of transactions that come up on this node at the same time share a command of the metadata log: one entry, one round, one flush. While it is under way, the next gather.
+/// Batches this node's concurrent transaction changes into one metadata command, with one entry, one replication round and one fsync. The
+/// next batch accumulates while a command is in flight.
 /// </summary>
 internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time, Func<bool> isMachineBusy)
 {
-    /// <summary>Changes that may wait; more are refused as Overloaded.</summary>
+    /// <summary>Maximum queued changes; further changes fail with Overloaded.</summary>
     private const int MaxWaiting = 50_000;
 
-    /// <summary>How long a change that nobody waits for looks for company.</summary>
+    /// <summary>How long a deferrable change waits to share a command.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(10);
 
     private readonly Lock gate = new();
     private readonly Queue<Waiting> waiting = new();
-    private TaskCompletionSource? gathered; // the proposer lingers until then
-    private int enough; // changes that end its lingering
+    private TaskCompletionSource? gathered; // completed to end the proposer's lingering
+    private int enough; // the number of changes that ends lingering
     private bool isProposing;
-    private int patient; // of the waiting
-    private bool isLate; // the patience of one is over
+    private int patient; // the number of queued deferrable changes
+    private bool isLate; // a deferrable change has waited long enough
 
     public TransactionRegistry Newest => metadata.Image.Transactions;
 
     public AwaitedEnds Ends { get; } = new(metadata, time);
 
-    /// <summary>The transaction after the change, shown by the image here. Codes: those of <see cref="TransactionRules"/> and of the metadata log, Overloaded.</summary>
-    /// <param name="isPatient">Nobody waits for it, so it goes with the next change that somebody waits for, or after a moment.</param>
+    /// <summary>
+    /// Commits a change and returns the resulting transaction once the local image shows it. Errors: Overloaded, and those of
+    /// <see cref="TransactionRules"/> and of the metadata log.
+    /// </summary>
+    /// <param name="isPatient">
+    /// Whether the change is deferrable: it joins the next urgent change, or is proposed after a short delay.
+    /// </param>
     public Task<Result<TransactionImage>> ApplyAsync(TransactionChange change, bool isPatient = false)
     {
         Waiting mine = new(change, new(TaskCreationOptions.RunContinuationsAsynchronously), isPatient);
@@ -62,7 +68,7 @@ internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time, F
         return mine.Answer.Task;
     }
 
-    /// <summary>Never fails.</summary>
+    /// <summary>Proposes the deferrable changes after their delay. Never throws.</summary>
     private async Task ProposeLateAsync()
     {
         await Task.Delay(Patience, time);
@@ -71,7 +77,7 @@ internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time, F
             isLate = patient > 0;
             if (!isLate || isProposing)
             {
-                return; // gone with others, or about to go
+                return; // already proposed, or about to be
             }
 
             isProposing = true;
@@ -80,10 +86,10 @@ internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time, F
         await ProposeAllAsync();
     }
 
-    /// <summary>Never fails: whoever waits gets the failure.</summary>
+    /// <summary>Drains the queue. Never throws; errors go to the waiting callers.</summary>
     private async Task ProposeAllAsync()
     {
-        await Task.Yield(); // those that come up at the same moment go along
+        await Task.Yield(); // let concurrent changes join the batch
         while (Take() is { Count: > 0 } group)
         {
             Result<MetadataOutcome> decided;
@@ -123,7 +129,7 @@ internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time, F
         return all.CompletedAsync(Lingering.OfDecisions, time, CancellationToken.None);
     }
 
-    /// <summary>Under the gate.</summary>
+    /// <summary>The caller holds <c>gate</c>.</summary>
     private void EndLingeringIfEnough()
     {
         if (waiting.Count - patient >= enough)
@@ -132,7 +138,7 @@ internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time, F
         }
     }
 
-    /// <summary>What fits a command; nothing when this proposer is done.</summary>
+    /// <summary>Dequeues as many changes as fit in one command. An empty result stops the proposer.</summary>
     private List<Waiting> Take()
     {
         List<Waiting> group = [];

@@ -13,12 +13,12 @@ using GoQueue.Metadata.Transactions;
 namespace GoQueue.Broker.Transactions;
 
 /// <summary>
-/// Tells every partition of a decided transaction how it ended, and the metadata log when all of them know. Goes on until that is so: a decision is final (T1), and readers wait for its markers.
-/// Two nodes that do the same for one transaction do no harm.
+/// Writes a decided transaction's markers to all its partitions, then records completion in the metadata log. Retries until it succeeds,
+/// because the decision is final (T1) and consumers wait for the markers. Two nodes can safely do this concurrently.
 /// </summary>
 internal sealed class TransactionMarkers(IMetadataLog metadata, TransactionLog log, IPartitionRoutes routes, TimeProvider time, CancellationToken stopping)
 {
-    /// <summary>Partitions of one transaction that are asked at once.</summary>
+    /// <summary>Maximum concurrent marker requests per transaction.</summary>
     private const int MaxAsked = 64;
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10);
@@ -26,9 +26,9 @@ internal sealed class TransactionMarkers(IMetadataLog metadata, TransactionLog l
 
     private readonly ConcurrentDictionary<TransactionId, Task> underWay = new();
     private readonly PrunedMap<TopicPartition, MarkerLane> lanes = new((id, lane) => !metadata.Image.TryGetPartition(id, out _));
-    private readonly ConcurrentDictionary<TopicId, bool> restored = new(); // being told what they missed
+    private readonly ConcurrentDictionary<TopicId, bool> restored = new(); // restored topics whose missed markers are being written
 
-    /// <summary>Completes when every partition has its marker, or this node stops. Never fails.</summary>
+    /// <summary>Completes when every partition has its marker or this node stops. Never throws.</summary>
     public Task WriteAsync(TransactionImage ending)
     {
         TransactionId markers = new(ending.ProducerId, ending.Epoch);
@@ -47,7 +47,9 @@ internal sealed class TransactionMarkers(IMetadataLog metadata, TransactionLog l
         return first;
     }
 
-    /// <summary>Tells partitions of restored topics how transactions ended while these were deleted. What does not work out is for the next call. Returns at once.</summary>
+    /// <summary>
+    /// Starts writing the markers that restored topics missed while they were deleted. Returns immediately; the next call retries failures.
+    /// </summary>
     public void CatchUp(MetadataImage image, Func<string, bool> isMine)
     {
         foreach (IGrouping<TopicId, MissedMarker> missed in image.DeletedTopics.MissedMarkers.GroupBy(static marker => marker.Partition.Topic))
@@ -59,7 +61,7 @@ internal sealed class TransactionMarkers(IMetadataLog metadata, TransactionLog l
         }
     }
 
-    /// <summary>In the order in which they were decided. Never fails.</summary>
+    /// <summary>Writes a topic's missed markers in decision order. Never throws.</summary>
     private async Task CatchUpAsync(TopicImage topic, MissedMarker[] missed)
     {
         bool areWritten = true;
@@ -67,7 +69,8 @@ internal sealed class TransactionMarkers(IMetadataLog metadata, TransactionLog l
         {
             EndOrder order = new(new ProducerIdentity(marker.Markers.Producer, marker.Markers.Epoch), marker.IsCommit, marker.KeepsSequence);
             Error refused = await new MarkerLane(marker.Partition, routes, stopping).SendAsync(order);
-            areWritten &= refused.Code is ErrorCode.None or ErrorCode.InvalidProducerEpoch; // a newer one was there already
+            // InvalidProducerEpoch: a newer epoch is already there
+            areWritten &= refused.Code is ErrorCode.None or ErrorCode.InvalidProducerEpoch;
         }
 
         if (areWritten && !stopping.IsCancellationRequested)
@@ -92,7 +95,8 @@ internal sealed class TransactionMarkers(IMetadataLog metadata, TransactionLog l
                 }
             }));
 
-            // Readers see the end now. The next transaction waits for this last step, unless it goes on where this one was; it is repeated by the coordinator when it fails.
+            // Consumers now see the outcome. The next transaction waits for this last step unless it reuses the same partitions. The
+            // coordinator retries the step if it fails.
             Task completing = log.ApplyAsync(new TransactionChange.Complete(markers), isPatient: ending.GoesOn);
             done.SetResult();
             await completing;
@@ -100,7 +104,7 @@ internal sealed class TransactionMarkers(IMetadataLog metadata, TransactionLog l
         }
         catch (OperationCanceledException)
         {
-            // this node stops, and the coordinator goes on elsewhere
+            // Shutting down; another node finishes the transaction.
         }
         finally
         {
@@ -132,7 +136,7 @@ internal sealed class TransactionMarkers(IMetadataLog metadata, TransactionLog l
         }
     }
 
-    /// <summary>Another node has finished it.</summary>
+    /// <summary>Returns whether the transaction is already complete, for example through another node.</summary>
     private bool IsComplete(TransactionImage ending) =>
         !log.Newest.TryGet(ending.Name, out TransactionImage? now) || !now.IsEnding || now.ProducerId != ending.ProducerId || now.Epoch != ending.Epoch;
 }

@@ -3,7 +3,7 @@ using GoQueue.Metadata.Transactions;
 
 namespace GoQueue.Broker.Transactions;
 
-/// <summary>Instruments of transactions that this node decided.</summary>
+/// <summary>Metrics for transactions ended through this node.</summary>
 internal sealed class TransactionMetrics : IDisposable
 {
     private readonly Meter meter;

@@ -1,26 +1,34 @@
 namespace GoQueue.Broker.Transactions;
 
-/// <summary>Times of transactions.</summary>
+/// <summary>Transaction timeouts and intervals.</summary>
 public sealed record TransactionOptions
 {
     /// <summary>An open transaction is aborted after this time, unless its client chose another. Default 60 s, as in Kafka; 1 s to 15 min.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>A producer that sends heartbeats is taken for dead after so long without one. Default 30 s: ten heartbeats.</summary>
+    /// <summary>A producer that uses heartbeats is considered dead after this long without one. Default 30 s (ten heartbeats).</summary>
     public TimeSpan SessionTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>A transactional id that nobody uses is forgotten after this time. Default 7 days, as in Kafka.</summary>
+    /// <summary>An unused transactional id expires after this time. Default 7 days, as in Kafka.</summary>
     public TimeSpan IdleRetention { get; init; } = TimeSpan.FromDays(7);
 
-    /// <summary>How long an end waits until every partition shows it; it is decided already, and goes on by itself. Default 5 s: as long as a partition may be without a leader.</summary>
+    /// <summary>
+    /// How long a commit or abort waits for its markers, after which they are written in the background. Default 5 s, which covers a leader
+    /// failover.
+    /// </summary>
     public TimeSpan EndWait { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>A decided end is finished by the coordinator after this time, because the node that began it may be gone. Default 1 s.</summary>
+    /// <summary>
+    /// The delay before the coordinator writes a decided transaction's markers itself, in case the original node failed. Default 1 s.
+    /// </summary>
     public TimeSpan TakeOverDelay { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>A client that said it goes on at once has so long to begin, and then its time-out to write; after that it has to begin anew. Default 10 s: twice what clients take.</summary>
+    /// <summary>
+    /// How long a client that announced a follow-up transaction has to start it. It then has its timeout to write, or must begin again.
+    /// Default 10 s, twice the time that clients use.
+    /// </summary>
     public TimeSpan NextWait { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How often the coordinator looks at the times of open transactions. Default 200 ms.</summary>
+    /// <summary>How often the coordinator checks for transaction timeouts. Default 200 ms.</summary>
     public TimeSpan TickInterval { get; init; } = TimeSpan.FromMilliseconds(200);
 }

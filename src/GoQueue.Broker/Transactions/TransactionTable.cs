@@ -13,20 +13,25 @@ using GoQueue.Replication;
 
 namespace GoQueue.Broker.Transactions;
 
-/// <summary>Transactions at the partitions that this node leads: what they write is registered with their coordinator first, and ends with a marker.</summary>
+/// <summary>
+/// Handles transactions on locally led partitions: registers them with the coordinator before their first write, and appends their end
+/// markers.
+/// </summary>
 internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvironment environment, DeliveryTable deliveries, ScheduleTable schedules, ReplicaOptions options, TransactionStorageQuota quota)
 {
-    /// <summary>Most transactions are over before their coordinator has to hear that they began.</summary>
+    /// <summary>The delay before an open transaction is reported to its coordinator. Most transactions end sooner.</summary>
     private static readonly TimeSpan ReportAfter = TimeSpan.FromMilliseconds(250);
 
     private readonly ConcurrentDictionary<(TopicPartition Partition, ProducerId Producer), Registration> registrations = new();
 
     private TimeSpan Now => environment.Time.GetElapsedTime(0);
 
-    /// <summary>Whether the batch says that it belongs to a transaction. It may be anything yet.</summary>
+    /// <summary>Returns whether the batch has the transactional flag. The batch need not be validated yet.</summary>
     public static bool Concerns(ReadOnlySpan<byte> batch) => batch.Length >= RecordBatchLayout.HeaderSize && new RecordBatchHeader(batch).IsTransactional;
 
-    /// <summary>Takes over one reference of the batch, as <see cref="IPartitionRequests.PublishAsync"/>.</summary>
+    /// <summary>
+    /// Publishes a transactional batch. Takes ownership of one reference, like <see cref="IPartitionRequests.PublishAsync"/>.
+    /// </summary>
     public ValueTask<PublishReceipt> PublishAsync(PartitionLoop partition, in PublishRequest request)
     {
         RecordBatchHeader header = new(request.Batch.Span);
@@ -45,10 +50,11 @@ internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvi
         return Register(partition, transaction, leadership).PublishAsync(partition, request);
     }
 
-    /// <summary>Time went by: coordinators hear of what is open for a moment, and what belongs to leaderships that are over is forgotten.</summary>
+    /// <summary>Reports transactions that are still open to their coordinators, and drops registrations from past leader epochs.</summary>
     public void Sweep(Func<TopicPartition, LeaderEpoch> leadershipOf)
     {
-        foreach (KeyValuePair<(TopicPartition Partition, ProducerId Producer), Registration> entry in registrations.ToArray().OrderBy(static entry => entry.Key)) // the same in every run of the simulator
+        // sorted for deterministic simulation
+        foreach (KeyValuePair<(TopicPartition Partition, ProducerId Producer), Registration> entry in registrations.ToArray().OrderBy(static entry => entry.Key))
         {
             if (leadershipOf(entry.Key.Partition) != entry.Value.Leadership)
             {
@@ -72,7 +78,7 @@ internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvi
             : call.RejectAsync());
     }
 
-    /// <summary>Their markers share a write and a flush.</summary>
+    /// <summary>Appends several markers with one write and one fsync.</summary>
     private async ValueTask<OperationReply> EndAllAsync(PartitionLoop partition, EndOrder[] orders)
     {
         if (options.Has(DeliberateBugs.LoseMarker) && partition.Partition.Partition.Value == 0)
@@ -92,7 +98,7 @@ internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvi
         return refused.Code == ErrorCode.None ? OperationReply.Of(default) : OperationReply.Refused(refused);
     }
 
-    /// <summary>Answered when the marker is committed: then the coordinator need not see to this partition any more.</summary>
+    /// <summary>Completes when the marker is committed, after which the coordinator is finished with this partition.</summary>
     private async ValueTask<Error> EndAsync(PartitionLoop partition, EndOrder order, ValueTask<PublishReceipt> marker)
     {
         PublishReceipt ended = await marker;
@@ -111,7 +117,7 @@ internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvi
         return default;
     }
 
-    /// <summary>What features append for the operation becomes a part of the transaction; the answer is theirs.</summary>
+    /// <summary>Runs an operation whose records become part of the transaction, and returns its response.</summary>
     private async ValueTask<OperationReply> EnlistAsync(OperationTable operations, PartitionLoop partition, Enlistment enlistment, CancellationToken cancellationToken)
     {
         OperationCall enlisted = new(partition, enlistment.Operation, cancellationToken) { Transaction = enlistment.Transaction };
@@ -159,16 +165,17 @@ internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvi
         return fresh;
     }
 
-    /// <summary>Never fails; tried again when it was not heard.</summary>
+    /// <summary>Reports an open transaction. Never throws; the next sweep retries on failure.</summary>
     private async Task ReportAsync(TopicPartition partition, Registration registration) => registration.IsReported = await registry.ReportAsync(registration.Transaction, partition);
 
-    /// <summary>Never fails.</summary>
+    /// <summary>Registers the partition with the coordinator. Never throws.</summary>
     private async Task RegisterAsync(PartitionLoop partition, ProducerIdentity transaction, Registration registration)
     {
         Error refused = options.Has(DeliberateBugs.SkipPartitionCheck) ? default : await registry.RegisterAsync(transaction, partition.Partition, CancellationToken.None);
         if (refused.Code != ErrorCode.None)
         {
-            registrations.TryRemove(new KeyValuePair<(TopicPartition, ProducerId), Registration>((partition.Partition, transaction.Id), registration)); // asked anew by the next write
+            // the next write registers again
+            registrations.TryRemove(new KeyValuePair<(TopicPartition, ProducerId), Registration>((partition.Partition, transaction.Id), registration));
         }
 
         registration.End(partition, refused);

@@ -10,7 +10,7 @@ using Google.Protobuf.Collections;
 
 namespace GoQueue.Cli.Access;
 
-/// <summary><c>goqueue acl</c>: the rules of who may do what.</summary>
+/// <summary><c>goqueue acl</c>: manages access control lists (ACLs).</summary>
 internal static class AclCommands
 {
     private static readonly string[] Kinds = ["topic", "group", "transaction", "schema"];

@@ -10,7 +10,7 @@ using Google.Protobuf;
 
 namespace GoQueue.Cli.Access;
 
-/// <summary><c>goqueue key</c>: API keys, by which programs and people get in.</summary>
+/// <summary><c>goqueue key</c>: manages the API keys that authenticate clients.</summary>
 internal static class KeyCommands
 {
     public static void AddTo(CommandTree tree)
@@ -79,7 +79,8 @@ internal static class KeyCommands
                     return ExitCode.Ok;
                 }
 
-                using FileStream? target = Open(session.Get(file)); // before there is a key that nobody has seen
+                // Open the file first, so that a failure cannot lose the new key's secret.
+                using FileStream? target = Open(session.Get(file));
                 CreateKeyResponse made = await client.Access.CreateKeyAsync(request, session.Cancel);
                 Show(session, made, made.Key, made.Secret, target);
                 return ExitCode.Ok;

@@ -4,10 +4,12 @@ using ErrorCode = GoQueue.Core.ErrorCode;
 
 namespace GoQueue.Cli.Access;
 
-/// <summary>Taking away what lets people in. The cluster refuses to lose its last admin unless it is forced to.</summary>
+/// <summary>
+/// Reports errors of operations that revoke access. The cluster rejects removing its last admin unless the request is forced.
+/// </summary>
 internal static class Removal
 {
-    /// <param name="list">The command that shows what there is.</param>
+    /// <param name="list">The command that lists the existing entries.</param>
     public static async Task<T> RunAsync<T>(Task<T> removal, string list)
     {
         try

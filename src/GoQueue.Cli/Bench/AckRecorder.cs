@@ -4,7 +4,9 @@ using GoQueue.Client;
 
 namespace GoQueue.Cli.Bench;
 
-/// <summary>What the acknowledgements of one producer say: how many measured messages, how late, the last one when. Fed by its receive loop.</summary>
+/// <summary>
+/// Records the count, latency and last arrival time of one producer's acknowledgements. Called from the producer's receive loop.
+/// </summary>
 internal sealed class AckRecorder
 {
     private static readonly double NanosPerTick = 1e9 / Stopwatch.Frequency;
@@ -14,7 +16,7 @@ internal sealed class AckRecorder
     /// <summary>Latencies of measured messages, from the instant they were due.</summary>
     public LatencyHistogram Latency { get; } = new();
 
-    /// <summary>Every message, measured or not, with the failures.</summary>
+    /// <summary>Counts all messages, measured or not, including failures.</summary>
     public DeliveryTally Tally { get; } = new();
 
     /// <summary>Stopwatch ticks of the last measured acknowledgement.</summary>

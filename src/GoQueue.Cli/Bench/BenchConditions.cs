@@ -4,7 +4,7 @@ using GoQueue.Client;
 
 namespace GoQueue.Cli.Bench;
 
-/// <summary>The conditions a figure was taken under.</summary>
+/// <summary>Adds the test conditions to a benchmark report.</summary>
 internal static class BenchConditions
 {
     public static BenchReport.Section Add(BenchReport report, Session session, BenchTopic topic, LoadPlan plan, ProducerOptions options) => report.Add("conditions")

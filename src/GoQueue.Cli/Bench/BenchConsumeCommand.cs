@@ -6,7 +6,9 @@ using GoQueue.Client;
 
 namespace GoQueue.Cli.Bench;
 
-/// <summary><c>goqueue bench consume</c>: how fast messages come back, at the tail and catching up, with a proof that all did, once and in order.</summary>
+/// <summary>
+/// <c>goqueue bench consume</c>: measures tailing and catch-up read throughput, and verifies that every message arrives once and in order.
+/// </summary>
 internal sealed class BenchConsumeCommand
 {
     private const long UsualMessages = 1_000_000;

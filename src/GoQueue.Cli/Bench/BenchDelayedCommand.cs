@@ -8,7 +8,7 @@ using GoQueue.Client;
 
 namespace GoQueue.Cli.Bench;
 
-/// <summary><c>goqueue bench delayed</c>: how fast delayed messages are taken in, and how late they are delivered.</summary>
+/// <summary><c>goqueue bench delayed</c>: measures the publish rate and delivery lateness of delayed messages.</summary>
 internal sealed class BenchDelayedCommand
 {
     private const int MessagesPerCall = 1000;

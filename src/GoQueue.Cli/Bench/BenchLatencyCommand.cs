@@ -6,7 +6,7 @@ using GoQueue.Client;
 
 namespace GoQueue.Cli.Bench;
 
-/// <summary><c>goqueue bench latency</c>: from the instant a message is due until a consumer has it.</summary>
+/// <summary><c>goqueue bench latency</c>: measures the time from a message's scheduled send until a consumer receives it.</summary>
 internal sealed class BenchLatencyCommand
 {
     private const double UsualRate = 1000;

@@ -6,7 +6,7 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Cli.Bench;
 
-/// <summary>Options of the measurements, shared by those that use them.</summary>
+/// <summary>Options shared by the benchmark commands.</summary>
 internal sealed class BenchOptions
 {
     // One value must fit into the largest batch a topic can allow.
@@ -139,7 +139,7 @@ internal sealed class BenchOptions
         };
     }
 
-    /// <summary>The probe, when asked for.</summary>
+    /// <summary>Runs the fsync probe if it was requested.</summary>
     public async Task<FlushProbe?> ProbeAsync(Session session)
     {
         if (session.Get(ProbeFolder) is not { } folder)

@@ -8,12 +8,17 @@ using GoQueue.Client;
 
 namespace GoQueue.Cli.Bench;
 
-/// <summary><c>goqueue bench priorities</c>: which share of a consumer group's deliveries each priority gets while messages of all wait.</summary>
+/// <summary>
+/// <c>goqueue bench priorities</c>: measures each priority's share of a group's deliveries while every priority has a backlog.
+/// </summary>
 internal sealed class BenchPrioritiesCommand
 {
     private const int Lanes = 5;
 
-    /// <summary>Of the messages of one priority: behind that a partition may have none left, because some are read faster than others, and the other priorities share its part.</summary>
+    /// <summary>
+    /// The measured fraction of one priority's messages. Partitions are read at different speeds, so after this point a partition may run
+    /// out of a priority, whose share then goes to the others.
+    /// </summary>
     private const double Measured = 0.6;
 
     private static readonly int[] UsualWeights = [50, 25, 15, 7, 3];
@@ -88,7 +93,7 @@ internal sealed class BenchPrioritiesCommand
         return ExitCode.Ok;
     }
 
-    /// <summary>Each partition gets as many of each priority: shares are those of a partition.</summary>
+    /// <summary>Writes the same number of messages of each priority to each partition, because shares apply per partition.</summary>
     private async Task WriteAsync(Session session, GoQueueClient client, BenchTopic topic, long perLane)
     {
         long stored = 0;

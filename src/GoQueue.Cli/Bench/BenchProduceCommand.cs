@@ -8,7 +8,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Cli.Bench;
 
-/// <summary><c>goqueue bench produce</c>: how fast the broker acknowledges.</summary>
+/// <summary><c>goqueue bench produce</c>: measures acknowledged publish throughput.</summary>
 internal sealed class BenchProduceCommand
 {
     private readonly BenchOptions options = new();

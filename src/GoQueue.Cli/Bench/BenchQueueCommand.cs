@@ -7,12 +7,12 @@ using GoQueue.Client;
 
 namespace GoQueue.Cli.Bench;
 
-/// <summary><c>goqueue bench queue</c>: how fast the workers of a group take messages and acknowledge them.</summary>
+/// <summary><c>goqueue bench queue</c>: measures how fast a group's workers receive and acknowledge messages.</summary>
 internal sealed class BenchQueueCommand
 {
     private const long UsualMessages = 500_000;
 
-    /// <summary>Workers that get nothing for so long although messages are missing will not get them any more.</summary>
+    /// <summary>Missing messages count as lost once the workers have received nothing for this long.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(2);

@@ -4,7 +4,7 @@ using GoQueue.Client;
 
 namespace GoQueue.Cli.Bench;
 
-/// <summary>One reader of a measurement: counts, checks order, and takes end-to-end latencies.</summary>
+/// <summary>A benchmark consumer that counts messages, checks their order and records end-to-end latency.</summary>
 internal sealed class BenchReader : IAsyncDisposable
 {
     private static readonly double NanosPerTick = 1e9 / Stopwatch.Frequency;
@@ -15,7 +15,7 @@ internal sealed class BenchReader : IAsyncDisposable
     private long messages;
     private long measureFrom;
 
-    /// <param name="session">The run.</param>
+    /// <param name="session">The CLI session.</param>
     /// <param name="options">What to read.</param>
     /// <param name="partitions">Partitions of the whole topic.</param>
     public BenchReader(Session session, ConsumerOptions options, int partitions)
@@ -39,14 +39,14 @@ internal sealed class BenchReader : IAsyncDisposable
 
     public long LastTicks { get; private set; }
 
-    /// <summary>Latencies are taken of messages due from here on (Stopwatch ticks).</summary>
+    /// <summary>Latency is recorded only for messages due at or after this time, in Stopwatch ticks.</summary>
     public long MeasureFrom
     {
         get => Interlocked.Read(ref measureFrom);
         set => Interlocked.Exchange(ref measureFrom, value);
     }
 
-    /// <summary>Reads until the end, when the options say so, or until cancelled, which is no failure.</summary>
+    /// <summary>Reads until cancelled, or to the end of the topic if so configured. Cancellation does not throw.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         try
@@ -58,7 +58,7 @@ internal sealed class BenchReader : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // Whoever cancels has seen what there is to see.
+            // Cancellation is the normal way to stop.
         }
     }
 

@@ -6,8 +6,8 @@ using GoQueue.Cli.Values;
 namespace GoQueue.Cli.Bench;
 
 /// <summary>
-/// The outcome of a measurement with everything that is needed to judge it: result, latency, resources, conditions, machine, and the flush probe
-/// of the same minute. One list of facts gives both the document and the tables.
+/// A benchmark report: result, latency, resources, conditions, machine and the fsync probe from the same minute. The structured document
+/// and the tables are built from the same values.
 /// </summary>
 internal sealed class BenchReport
 {
@@ -75,7 +75,7 @@ internal sealed class BenchReport
 
         public List<(string Name, JsonNode? Node, string Text)> Facts { get; } = [];
 
-        /// <summary>A number, rounded in both forms; absent (NaN) is null.</summary>
+        /// <summary>Adds a number, rounded in both the document and the table. NaN is written as null.</summary>
         public Section Number(string name, double value, int decimals)
         {
             double rounded = Math.Round(value, decimals);

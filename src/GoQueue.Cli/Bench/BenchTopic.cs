@@ -5,7 +5,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Cli.Bench;
 
-/// <summary>The topic a measurement uses: an existing one, or one of its own that is deleted at the end.</summary>
+/// <summary>The topic of a benchmark: either a named topic or a temporary one that is deleted afterwards.</summary>
 internal sealed class BenchTopic : IAsyncDisposable
 {
     private readonly Session session;
@@ -28,12 +28,12 @@ internal sealed class BenchTopic : IAsyncDisposable
 
     public string FlushMode => Description.Configuration.Flush?.ToString().ToLowerInvariant() ?? "unknown";
 
-    /// <param name="session">The run.</param>
-    /// <param name="client">Creates and deletes it.</param>
-    /// <param name="named">An existing topic, or one to be created and kept; null: one of its own.</param>
+    /// <param name="session">The CLI session.</param>
+    /// <param name="client">The client that creates and deletes the topic.</param>
+    /// <param name="named">The topic to use, which is created if necessary and kept. Null creates a temporary topic.</param>
     /// <param name="partitions">Partitions of a created topic.</param>
     /// <param name="configuration">Settings of a created topic.</param>
-    /// <param name="keep">Do not delete it at the end.</param>
+    /// <param name="keep">Whether to keep a temporary topic.</param>
     public static async Task<BenchTopic> OpenAsync(Session session, GoQueueClient client, string? named, int partitions, TopicConfiguration configuration, bool keep)
     {
         if (named is not null)
@@ -53,7 +53,7 @@ internal sealed class BenchTopic : IAsyncDisposable
         return new BenchTopic(session, client, created, deleteAtEnd: named is null && !keep);
     }
 
-    /// <summary>What will come is behind these offsets.</summary>
+    /// <summary>Returns the high watermark of each partition, where new messages will start.</summary>
     public async Task<Dictionary<int, long>> ReadEndsAsync()
     {
         Dictionary<int, long> ends = [];
@@ -74,7 +74,7 @@ internal sealed class BenchTopic : IAsyncDisposable
 
         try
         {
-            // Also after Ctrl-C, hence without the session's token.
+            // Cleanup must also run after Ctrl-C, so it does not use the session's token.
             await client.Admin.EraseTopicAsync(Name, CancellationToken.None);
         }
         catch (GoQueueException e)

@@ -8,7 +8,7 @@ using GoQueue.Client;
 
 namespace GoQueue.Cli.Bench;
 
-/// <summary><c>goqueue bench transactions</c>: how many transactions a second, and how long a commit takes.</summary>
+/// <summary><c>goqueue bench transactions</c>: measures transaction throughput and commit latency.</summary>
 internal sealed class BenchTransactionsCommand
 {
     private static readonly double NanosPerTick = 1e9 / Stopwatch.Frequency;
@@ -117,7 +117,7 @@ internal sealed class BenchTransactionsCommand
         return session.Interruption.Happened ? ExitCode.Interrupted : stored == expected ? ExitCode.Ok : ExitCode.PartlyDone;
     }
 
-    /// <summary>Ends with the transaction under way.</summary>
+    /// <summary>Runs transactions until cancelled, and finishes the current one before returning.</summary>
     private async Task WorkAsync(Session session, BenchTopic topic, string id, int perTransaction, LatencyHistogram commits, CancellationToken enough)
     {
         await using GoQueueClient client = Connection.Open(session);
@@ -137,7 +137,7 @@ internal sealed class BenchTransactionsCommand
         }
     }
 
-    /// <summary>The same messages by idempotent producers, as many at a time; answers messages a second.</summary>
+    /// <summary>Publishes the same load with idempotent producers for comparison. Returns messages per second.</summary>
     private async Task<double> PublishAsync(Session session, BenchTopic topic, int together, int producers, TimeSpan duration)
     {
         long began = Stopwatch.GetTimestamp();
@@ -161,7 +161,7 @@ internal sealed class BenchTransactionsCommand
         return (published - already) / Stopwatch.GetElapsedTime(began).TotalSeconds;
     }
 
-    /// <summary>Messages a second, from the start of the topic to its end.</summary>
+    /// <summary>Reads the whole topic and returns messages per second.</summary>
     private static async Task<double> ReadAsync(GoQueueClient client, BenchTopic topic, Isolation isolation, CancellationToken cancel)
     {
         await using GoQueueConsumer consumer = client.CreateConsumer(new ConsumerOptions { Topic = topic.Name, Start = StartPosition.Earliest, StopAtEnd = true, Isolation = isolation });
@@ -186,7 +186,7 @@ internal sealed class BenchTransactionsCommand
         }
     }
 
-    /// <summary>What a reader of committed messages sees.</summary>
+    /// <summary>Counts the messages visible to a read-committed consumer.</summary>
     private static async Task<long> CountAsync(GoQueueClient client, BenchTopic topic, CancellationToken cancel)
     {
         await using GoQueueConsumer consumer = client.CreateConsumer(new ConsumerOptions { Topic = topic.Name, Start = StartPosition.Earliest, StopAtEnd = true });

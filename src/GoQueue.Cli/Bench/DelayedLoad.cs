@@ -4,7 +4,8 @@ using GoQueue.Client;
 namespace GoQueue.Cli.Bench;
 
 /// <summary>
-/// Which delayed messages are published in which call: message n is due at its instant, and each call takes some from everywhere. The stamp has that instant as ticks of UTC, the clock that delivery goes by.
+/// Assigns delayed messages to publish calls. Each call contains due times from across the whole range. The stamp holds the due time in UTC
+/// ticks, because delivery uses that clock.
 /// </summary>
 internal sealed class DelayedLoad(long messages, int perCall, DateTimeOffset first, double duePerSecond, int size)
 {
@@ -14,7 +15,7 @@ internal sealed class DelayedLoad(long messages, int perCall, DateTimeOffset fir
 
     public long Calls { get; } = (messages + perCall - 1) / perCall;
 
-    /// <summary>Room for the messages of one caller.</summary>
+    /// <summary>Allocates the message buffer for one producer.</summary>
     public (ProducerMessage Message, DateTimeOffset DeliverAt)[] NewCall()
     {
         byte[] values = StampedPayload.NewValue(size * perCall, seed: 1);

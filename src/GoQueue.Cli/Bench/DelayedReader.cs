@@ -4,10 +4,10 @@ using GoQueue.Client;
 
 namespace GoQueue.Cli.Bench;
 
-/// <summary>Reads delayed messages of a measurement when they are delivered: each once, and how late.</summary>
+/// <summary>Consumes a benchmark's delayed messages, checks that each arrives once and records its lateness.</summary>
 internal sealed class DelayedReader : IAsyncDisposable
 {
-    /// <summary>Messages that are due and do not come for so long will not come any more.</summary>
+    /// <summary>Due messages count as lost once nothing has arrived for this long.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(10);
@@ -18,9 +18,9 @@ internal sealed class DelayedReader : IAsyncDisposable
     private readonly LatencyHistogram lateness = new();
     private long early;
 
-    /// <param name="session">The run.</param>
-    /// <param name="topic">What is read.</param>
-    /// <param name="offsets">From where.</param>
+    /// <param name="session">The CLI session.</param>
+    /// <param name="topic">The topic to read.</param>
+    /// <param name="offsets">The start offset of each partition.</param>
     public DelayedReader(Session session, BenchTopic topic, IReadOnlyDictionary<int, long> offsets)
     {
         client = Connection.Open(session);
@@ -29,7 +29,7 @@ internal sealed class DelayedReader : IAsyncDisposable
 
     public long Distinct => check.Distinct;
 
-    /// <summary>Reads until cancelled, which is no failure.</summary>
+    /// <summary>Reads until cancelled. Cancellation does not throw.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         try
@@ -50,11 +50,11 @@ internal sealed class DelayedReader : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // Whoever cancels has seen what there is to see.
+            // Cancellation is the normal way to stop.
         }
     }
 
-    /// <summary>Waits until so many have come, or none comes any more.</summary>
+    /// <summary>Waits until the given number of messages has arrived or delivery stalls.</summary>
     public async Task ReachAsync(long wanted, DateTimeOffset firstDue, CancellationToken cancel)
     {
         long seen = -1;
@@ -69,7 +69,7 @@ internal sealed class DelayedReader : IAsyncDisposable
         }
     }
 
-    /// <summary>True when every message came once, and none before its time.</summary>
+    /// <summary>Adds the results to the report. Returns true if every message arrived exactly once and none arrived early.</summary>
     public bool AddTo(BenchReport report, long expected)
     {
         report.Latency("latenessMs", lateness);

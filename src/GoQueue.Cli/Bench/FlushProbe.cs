@@ -7,8 +7,8 @@ using Microsoft.Win32.SafeHandles;
 namespace GoQueue.Cli.Bench;
 
 /// <summary>
-/// How fast the disk itself is, in the same minute as a benchmark: 4 KiB appended and forced to the device, one after the other. Without it a
-/// flushed figure from a shared machine cannot be compared with anything.
+/// Measures the disk's raw speed in the same minute as a benchmark by repeatedly appending and fsyncing 4 KiB. Results that depend on fsync
+/// on a shared machine are not comparable without this baseline.
 /// </summary>
 internal sealed record FlushProbe(long Flushes, double P50Millis, double P99Millis, double MaxMillis, double FlushesPerSecond)
 {

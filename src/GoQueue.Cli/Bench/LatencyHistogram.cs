@@ -19,10 +19,10 @@ internal sealed class LatencyHistogram
 
     private readonly long[] counts = new long[(MaxBits - PartBits + 1) * Parts];
 
-    /// <summary>How many were recorded.</summary>
+    /// <summary>The number of recorded latencies.</summary>
     public long Count { get; private set; }
 
-    /// <summary>The largest recorded, exact, ns.</summary>
+    /// <summary>The exact maximum, in nanoseconds.</summary>
     public long MaxNanos { get; private set; }
 
     private double TotalNanos { get; set; }

@@ -7,7 +7,7 @@ namespace GoQueue.Cli.Bench;
 /// <summary>A load of several senders, each with a client, a connection and a thread of its own.</summary>
 internal sealed class LoadGenerator : IAsyncDisposable
 {
-    // So that all threads run before the first message is due.
+    // Lets all threads start before the first message is due.
     private static readonly TimeSpan StartDelay = TimeSpan.FromMilliseconds(20);
 
     private readonly LoadPlan plan;
@@ -26,17 +26,19 @@ internal sealed class LoadGenerator : IAsyncDisposable
 
     public IReadOnlyList<AckRecorder> Recorders => recorders;
 
-    /// <summary>Stopwatch ticks from which on messages are measured; set by <see cref="Schedule"/> or <see cref="RunAsync"/>.</summary>
+    /// <summary>The start of the measurement in Stopwatch ticks. Set by <see cref="Schedule"/> or <see cref="RunAsync"/>.</summary>
     public long MeasureFrom { get; private set; }
 
     public long Acknowledged => recorders.Sum(recorder => recorder.Tally.Acknowledged);
 
-    /// <summary>Measured messages handed over.</summary>
+    /// <summary>The number of measured messages passed to the producers.</summary>
     public long Sent => senders.Sum(sender => sender.Sent);
 
     public bool Failed => recorders.Any(recorder => recorder.Tally.Failed > 0);
 
-    /// <summary>Decides when the load begins, soon; for those who must know <see cref="MeasureFrom"/> before the first message is sent.</summary>
+    /// <summary>
+    /// Fixes the start time of the load, for callers that need <see cref="MeasureFrom"/> before the first message is sent.
+    /// </summary>
     public void Schedule()
     {
         if (MeasureFrom == 0)
@@ -45,7 +47,7 @@ internal sealed class LoadGenerator : IAsyncDisposable
         }
     }
 
-    /// <summary>Runs the load and waits for every answer.</summary>
+    /// <summary>Runs the load and waits for every response.</summary>
     /// <param name="atStart">Called when the measurement begins.</param>
     public async Task RunAsync(Func<Task> atStart, CancellationToken cancel)
     {

@@ -1,6 +1,6 @@
 namespace GoQueue.Cli.Bench;
 
-/// <summary>What a load generator is to do.</summary>
+/// <summary>The parameters of a load generator.</summary>
 internal sealed record LoadPlan
 {
     public required string Topic { get; init; }
@@ -13,15 +13,15 @@ internal sealed record LoadPlan
     /// <summary>Senders, each with its own thread, client and connection.</summary>
     public required int Producers { get; init; }
 
-    /// <summary>Measured messages in all; null: until <see cref="Duration"/> is over.</summary>
+    /// <summary>The total number of measured messages. Null runs until <see cref="Duration"/> has elapsed.</summary>
     public long? Messages { get; init; }
 
     public TimeSpan? Duration { get; init; }
 
-    /// <summary>Messages a second in all, open loop; null: as fast as the broker takes them.</summary>
+    /// <summary>The total open-loop rate in messages per second. Null sends as fast as the broker accepts.</summary>
     public double? Rate { get; init; }
 
-    /// <summary>Every message has an id of its own.</summary>
+    /// <summary>Whether each message has a unique message ID.</summary>
     public bool HasIds { get; init; }
 
     /// <summary>Load before the measurement, which is not counted.</summary>

@@ -13,13 +13,13 @@ internal sealed class LoadSender
     /// <summary>Tag of messages that are not measured.</summary>
     public const long Unmeasured = -1;
 
-    // How long to leave the core to others when the client has no room; its buffer lasts for much longer.
+    // Sleep time when the producer's buffer is full. The buffer takes much longer than this to drain.
     private const long NoRoomPauseNanos = 100_000;
 
-    // After this long without room the waiting path is asked, which tells why.
+    // After this many failed attempts, the sender calls EnqueueAsync, which reports the cause.
     private const int NoRoomPatience = 20_000;
 
-    // Hexadecimal, of the number of a message in its partition.
+    // Hex digits of the per-partition sequence number in a message ID.
     private const int IdDigits = 10;
 
     private readonly LoadPlan plan;
@@ -29,7 +29,7 @@ internal sealed class LoadSender
     private readonly TaskCompletionSource finished = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly byte[] value;
     private readonly long[] sequences;
-    private readonly string[] idsOf; // what ids of a partition begin with
+    private readonly string[] idsOf; // message ID prefix per partition
     private readonly AckRecorder recorder;
     private readonly long measureFrom;
     private long sent;
@@ -37,9 +37,9 @@ internal sealed class LoadSender
 
     /// <param name="plan">The whole load; this sender does its share.</param>
     /// <param name="number">Number of the sender, from 0.</param>
-    /// <param name="producer">Where messages go.</param>
-    /// <param name="recorder">Where its answers go; the load ends early when a message was refused for good.</param>
-    /// <param name="measureFrom">Stopwatch ticks from which on messages are measured.</param>
+    /// <param name="producer">The producer that publishes the messages.</param>
+    /// <param name="recorder">Receives the delivery reports. The load ends early if a message fails permanently.</param>
+    /// <param name="measureFrom">The start of the measurement, in Stopwatch ticks.</param>
     /// <param name="cancel">Ends the load early.</param>
     public LoadSender(LoadPlan plan, int number, GoQueueProducer producer, AckRecorder recorder, long measureFrom, CancellationToken cancel)
     {
@@ -88,7 +88,7 @@ internal sealed class LoadSender
         }
     }
 
-    // Message n is due at its instant whatever happened before; a late one is charged for its lateness.
+    // Each message has a fixed send time. Any delay in sending counts toward its latency.
     private void SendOpenLoop(double perSecond)
     {
         // Senders take turns instead of all sending in the same instant.
@@ -149,7 +149,7 @@ internal sealed class LoadSender
                 return;
             }
 
-            // The first message waits for what the client must learn about the topic; the enqueue path only says that it cannot go on.
+            // The first message must wait for topic metadata. The non-blocking path reports failure without a reason.
             if (accepted && ++refusals < NoRoomPatience)
             {
                 NativeMethods.Pause(NoRoomPauseNanos);
@@ -164,7 +164,7 @@ internal sealed class LoadSender
         sent += measured ? 1 : 0;
     }
 
-    // This thread is nobody else's, so it may look again and again.
+    // Polling is acceptable because this is a dedicated thread.
     private void WaitForRoom(in ProducerMessage message, long tag)
     {
         Task waiting = producer.EnqueueAsync(plan.Topic, message, tag, cancel).AsTask();

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace GoQueue.Cli.Bench;
 
-/// <summary>The machine a figure was taken on; a figure without it says nothing.</summary>
+/// <summary>Describes the machine that ran a benchmark.</summary>
 internal sealed record MachineFacts(int Cores, string Processor, string Kernel, string Runtime, long MemoryBytes)
 {
     public static MachineFacts Read() => new(
@@ -20,7 +20,7 @@ internal sealed record MachineFacts(int Cores, string Processor, string Kernel, 
         }
         catch (IOException)
         {
-            return null; // The figure stands without it.
+            return null; // The result is still valid without this detail.
         }
     }
 }

@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace GoQueue.Cli.Bench;
 
-/// <summary>What all processors together did since the machine started, in ticks. What the host withheld is no idle time.</summary>
+/// <summary>The time of all CPUs since boot, in ticks. Steal time does not count as idle.</summary>
 internal readonly record struct MachineTime(long Idle, long Total)
 {
-    /// <summary>Null where the system does not say.</summary>
+    /// <summary>Returns null if the operating system does not provide the values.</summary>
     public static MachineTime? Read()
     {
         try
@@ -20,6 +20,6 @@ internal readonly record struct MachineTime(long Idle, long Total)
         }
     }
 
-    /// <summary>100 when no processor had time left.</summary>
+    /// <summary>Returns CPU utilization in percent; 100 means that no CPU was idle.</summary>
     public double BusyPercentSince(MachineTime before) => 100 * (1 - ((Idle - before.Idle) / Math.Max(1.0, Total - before.Total)));
 }

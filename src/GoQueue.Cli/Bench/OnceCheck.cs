@@ -1,15 +1,15 @@
 namespace GoQueue.Cli.Bench;
 
-/// <summary>Checks over all workers of a queue that every stamped message came, and which came again. Any thread.</summary>
+/// <summary>Counts distinct and redelivered stamped messages across all workers of a queue. Thread-safe.</summary>
 internal sealed class OnceCheck(int partitions)
 {
     private readonly Lock gate = new();
-    private readonly Dictionary<int, ulong[]> seen = []; // by sender and partition: a bit for each of the sender's numbers
+    private readonly Dictionary<int, ulong[]> seen = []; // bitmap of sequence numbers per sender and partition
 
-    /// <summary>Different messages.</summary>
+    /// <summary>The number of distinct messages.</summary>
     public long Distinct { get; private set; }
 
-    /// <summary>Deliveries of messages that had come before.</summary>
+    /// <summary>The number of redeliveries.</summary>
     public long Repeated { get; private set; }
 
     public void See(int partition, in StampedPayload stamp)

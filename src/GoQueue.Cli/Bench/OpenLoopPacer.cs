@@ -26,7 +26,7 @@ internal sealed class OpenLoopPacer
     /// <summary>When message <paramref name="number"/> is due, in Stopwatch ticks.</summary>
     public long DueAt(long number) => start + (long)(number * ticksPerMessage);
 
-    /// <summary>How many messages are due at <paramref name="ticks"/>: numbers below the answer.</summary>
+    /// <summary>Returns the number of messages that are due by <paramref name="ticks"/>.</summary>
     public long DueCount(long ticks) => ticks < start ? 0 : (long)((ticks - start) / ticksPerMessage) + 1;
 
     /// <summary>How long from now until message <paramref name="number"/> is due, in whole milliseconds; zero or less when it is late.</summary>

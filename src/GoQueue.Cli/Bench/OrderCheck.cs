@@ -1,8 +1,7 @@
 namespace GoQueue.Cli.Bench;
 
 /// <summary>
-/// Checks what one reader of a partition sees: offsets rise by one, and each sender's numbers rise by one. One instance per partition; one
-/// thread at a time.
+/// Checks that a partition's offsets and each sender's sequence numbers are consecutive. Use one instance per partition. Not thread-safe.
 /// </summary>
 internal sealed class OrderCheck
 {
@@ -17,13 +16,13 @@ internal sealed class OrderCheck
     /// <summary>Offsets that did not follow the one before.</summary>
     public long OffsetGaps { get; private set; }
 
-    /// <summary>Numbers of a sender that were left out.</summary>
+    /// <summary>The count of skipped sequence numbers.</summary>
     public long Lost { get; private set; }
 
-    /// <summary>Numbers of a sender that came again, or after a later one.</summary>
+    /// <summary>The count of duplicate or out-of-order sequence numbers.</summary>
     public long RepeatedOrLate { get; private set; }
 
-    /// <summary>Messages without a stamp; they count but prove nothing.</summary>
+    /// <summary>Messages without a stamp, which are counted but not verified.</summary>
     public long Unstamped { get; private set; }
 
     public void See(long offset, ReadOnlySpan<byte> value)

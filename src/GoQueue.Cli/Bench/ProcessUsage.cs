@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace GoQueue.Cli.Bench;
 
-/// <summary>What a process has used so far: processor time, and for this process bytes allocated.</summary>
+/// <summary>A process's resource usage so far. Allocated bytes are available only for the current process.</summary>
 internal readonly record struct ProcessUsage(TimeSpan Processor, long AllocatedBytes, long ResidentBytes)
 {
     /// <summary>This process.</summary>
@@ -12,7 +12,9 @@ internal readonly record struct ProcessUsage(TimeSpan Processor, long AllocatedB
         return new ProcessUsage(self.TotalProcessorTime, GC.GetTotalAllocatedBytes(), self.WorkingSet64);
     }
 
-    /// <summary>Another process of this machine (the broker, by <c>--server-pid</c>); null when it is gone or may not be looked at.</summary>
+    /// <summary>
+    /// Returns the usage of another local process (the broker, from <c>--server-pid</c>), or null if it has exited or is inaccessible.
+    /// </summary>
     public static ProcessUsage? Of(int processId)
     {
         try

@@ -4,10 +4,10 @@ using GoQueue.Client;
 
 namespace GoQueue.Cli.Bench;
 
-/// <summary>One worker of a measurement: takes messages of a group and acknowledges each.</summary>
+/// <summary>A benchmark worker that receives a group's messages and acknowledges each one.</summary>
 internal sealed class QueueWorker : IAsyncDisposable
 {
-    /// <summary>One acknowledgement in so many is waited for, to measure it; the others are only sent.</summary>
+    /// <summary>One in this many acknowledgements is awaited to measure its latency.</summary>
     private const int Sampled = 32;
 
     private static readonly double NanosPerTick = 1e9 / Stopwatch.Frequency;
@@ -26,20 +26,22 @@ internal sealed class QueueWorker : IAsyncDisposable
         consumer = client.CreateGroupConsumer(options with { OnSettleFailed = failure => Failures += failure.Count });
     }
 
-    /// <summary>From acknowledging a measured message until the broker has it for good.</summary>
+    /// <summary>The time from acknowledging a measured message until the broker confirms that the acknowledgement is durable.</summary>
     public LatencyHistogram Acknowledged { get; } = new();
 
-    /// <summary>From the instant a message was due until it was here.</summary>
+    /// <summary>The time from a message's scheduled send until it was received.</summary>
     public LatencyHistogram Received { get; } = new();
 
     public long Messages => Interlocked.Read(ref messages);
 
-    /// <summary>Acknowledgements that did not hold.</summary>
+    /// <summary>The number of failed acknowledgements.</summary>
     public long Failures { get; private set; }
 
     public long Bytes { get; private set; }
 
-    /// <summary>Stopwatch ticks of the first message, and of the answer to the last acknowledgement.</summary>
+    /// <summary>
+    /// The arrival time of the first message, in Stopwatch ticks. <c>LastTicks</c> is the time of the last acknowledgement response.
+    /// </summary>
     public long FirstTicks { get; private set; }
 
     public long LastTicks { get; private set; }
@@ -50,7 +52,7 @@ internal sealed class QueueWorker : IAsyncDisposable
         set => Interlocked.Exchange(ref measureFrom, value);
     }
 
-    /// <summary>Works until cancelled, which is no failure.</summary>
+    /// <summary>Consumes until cancelled. Cancellation does not throw.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         try
@@ -62,7 +64,7 @@ internal sealed class QueueWorker : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // Whoever cancels has seen what there is to see.
+            // Cancellation is the normal way to stop.
         }
 
         await consumer.FlushAsync(CancellationToken.None);

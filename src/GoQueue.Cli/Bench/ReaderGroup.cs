@@ -4,24 +4,24 @@ using GoQueue.Client;
 
 namespace GoQueue.Cli.Bench;
 
-/// <summary>Several readers that share the partitions of a topic, as often as the topic is read.</summary>
+/// <summary>Readers that share a topic's partitions, with one set of readers per fan-out copy.</summary>
 internal sealed class ReaderGroup : IAsyncDisposable
 {
-    // A reader that sees nothing for this long although messages are missing will not see them any more.
+    // Missing messages count as lost once nothing has arrived for this long.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(2);
 
     private readonly BenchReader[] readers;
 
-    /// <param name="session">The run.</param>
+    /// <param name="session">The CLI session.</param>
     /// <param name="readers">Readers that share the partitions, at most one per partition.</param>
     /// <param name="copies">How often the whole topic is read, each time by readers of its own.</param>
-    /// <param name="topic">What is read.</param>
-    /// <param name="start">From where.</param>
-    /// <param name="offsets">From where in single partitions, when not from <paramref name="start"/>.</param>
+    /// <param name="topic">The topic to read.</param>
+    /// <param name="start">The start position.</param>
+    /// <param name="offsets">Per-partition start offsets that override <paramref name="start"/>.</param>
     /// <param name="stopAtEnd">Whether a reader ends at the end of the topic.</param>
-    /// <param name="rack">Whose replicas are read from; null for the leaders.</param>
+    /// <param name="rack">The rack whose replicas serve the reads; null reads from the leaders.</param>
     public ReaderGroup(Session session, int readers, int copies, BenchTopic topic, StartPosition start, IReadOnlyDictionary<int, long>? offsets, bool stopAtEnd, string? rack = null)
     {
         int count = Math.Min(readers, topic.Partitions);
@@ -50,7 +50,7 @@ internal sealed class ReaderGroup : IAsyncDisposable
 
     public Task RunAsync(CancellationToken cancel) => Task.WhenAll(readers.Select(reader => Task.Run(() => reader.RunAsync(cancel), CancellationToken.None)));
 
-    /// <summary>Waits until this many were read; false when nothing came for half a minute before that.</summary>
+    /// <summary>Waits until the given number of messages has been read. Returns false if nothing arrives for 30 seconds.</summary>
     public async Task<bool> ReachAsync(long wanted, CancellationToken cancel)
     {
         long seen = -1;
@@ -72,7 +72,7 @@ internal sealed class ReaderGroup : IAsyncDisposable
         return true;
     }
 
-    /// <summary>Adds what the order checks found; true when everything is as it should be.</summary>
+    /// <summary>Adds the results of the order checks to the report. Returns true if all checks passed.</summary>
     public bool AddVerification(BenchReport report, long? expected)
     {
         OrderCheck[] checks = [.. readers.SelectMany(reader => reader.Checks)];

@@ -2,7 +2,9 @@ using System.Diagnostics;
 
 namespace GoQueue.Cli.Bench;
 
-/// <summary>What was used between two instants, by this process, by the broker when its process is known, and by everything on this machine.</summary>
+/// <summary>
+/// Measures resource usage over an interval for this process, the broker (if its process ID is known) and the whole machine.
+/// </summary>
 internal sealed class ResourceMeter(int? serverProcess)
 {
     private ProcessUsage self;

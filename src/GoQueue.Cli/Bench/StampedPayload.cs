@@ -3,19 +3,19 @@ using System.Buffers.Binary;
 namespace GoQueue.Cli.Bench;
 
 /// <summary>
-/// The first bytes of a measured message: who sent it, its number among that sender's messages of that partition, and when it was due. They let
-/// a reader prove that nothing is lost, doubled or out of order, and measure end to end on one machine (Stopwatch ticks, one clock for all
-/// processes). The rest of the value is random, so that compression gains nothing by accident.
+/// The prefix of a benchmark message: sender, sequence number per sender and partition, and scheduled send time. Readers use it to detect
+/// loss, duplicates and reordering, and to measure end-to-end latency on one machine, where all processes share the Stopwatch clock. The
+/// rest of the value is random, so it does not compress.
 /// </summary>
 internal readonly record struct StampedPayload(int Producer, long Sequence, long DueTicks)
 {
     /// <summary>Bytes of the stamp; values are at least this long.</summary>
     public const int Size = 24;
 
-    // "GQBM", so that other messages of an existing topic are told apart.
+    // "GQBM": distinguishes benchmark messages from other messages in an existing topic.
     private const uint Magic = 0x4D425147;
 
-    /// <summary>A value of <paramref name="size"/> random bytes to stamp again and again.</summary>
+    /// <summary>Creates a reusable value of <paramref name="size"/> random bytes.</summary>
     public static byte[] NewValue(int size, int seed)
     {
         byte[] value = new byte[size];

@@ -9,12 +9,12 @@ using GoQueue.Cli.Values;
 
 namespace GoQueue.Cli.Certificates;
 
-/// <summary><c>goqueue cert</c>: a local authority and certificates of it, for trying TLS and for clusters without an authority of their own.</summary>
+/// <summary><c>goqueue cert</c>: creates a local CA and certificates, for trying out TLS and for clusters without an existing CA.</summary>
 internal sealed class CertificateCommands
 {
     private const int UsualDays = 365;
 
-    /// <summary>A broker on this machine is reached by these without further ado.</summary>
+    /// <summary>The default host names of a local broker.</summary>
     private static readonly string[] UsualHosts = ["localhost", "127.0.0.1", "::1"];
 
     private readonly Option<string?> folder = OptionOf.Text(
@@ -51,7 +51,7 @@ internal sealed class CertificateCommands
             commands.CreateAsync);
     }
 
-    /// <summary>All names under which a server is reached, none twice.</summary>
+    /// <summary>Returns the default and additional host names of a server, without duplicates.</summary>
     public static string[] HostsWith(IEnumerable<string> more) => [.. UsualHosts.Append(Dns.GetHostName()).Concat(more).Distinct(StringComparer.OrdinalIgnoreCase)];
 
     private Task<ExitCode> CreateAsync(Session session)
@@ -118,7 +118,7 @@ internal sealed class CertificateCommands
         session.Notices.Say($"  {program} topic list --server https://localhost:9000 --tls-ca {ShellText.Quote(files.ClientAuthority)}{own}");
     }
 
-    /// <summary>Turns on everything that the certificates of a folder are for.</summary>
+    /// <summary>Returns the server arguments that enable client and peer TLS with the folder's certificates.</summary>
     public static IEnumerable<string> ServerArguments(CertificateFolder files) =>
         new[]
         {

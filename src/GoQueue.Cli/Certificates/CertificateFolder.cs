@@ -5,11 +5,13 @@ using GoQueue.Cli.Failures;
 namespace GoQueue.Cli.Certificates;
 
 /// <summary>
-/// A folder with local authorities and what they certified. There are two authorities: one for what nodes show to clients and clients to nodes, and one for nodes among
-/// themselves, because whoever that one certifies is a node.
+/// A folder with two local CAs and their certificates. One CA covers client connections. A separate CA covers peer connections, because any
+/// certificate that it issues is trusted as a node.
 /// </summary>
-/// <param name="path">Made when it does not exist.</param>
-/// <param name="mayOverwrite">Whether certificates that are there are replaced. Authorities never are: everything they certified would be worthless.</param>
+/// <param name="path">The folder, which is created if necessary.</param>
+/// <param name="mayOverwrite">
+/// Whether to replace existing certificates. CAs are never replaced, because that would invalidate all their certificates.
+/// </param>
 internal sealed class CertificateFolder(string path, bool mayOverwrite, TimeProvider time)
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
@@ -25,8 +27,8 @@ internal sealed class CertificateFolder(string path, bool mayOverwrite, TimeProv
 
     public string File(string name) => System.IO.Path.Combine(Path, name);
 
-    /// <summary>Refuses before anything is written, so that no half of a set is new.</summary>
-    /// <exception cref="CommandFailure">A certificate is there.</exception>
+    /// <summary>Checks for existing files before anything is written, so that a certificate set is never partly replaced.</summary>
+    /// <exception cref="CommandFailure">A certificate already exists.</exception>
     public void CheckIsFree(IEnumerable<string> names)
     {
         string[] taken = mayOverwrite ? [] : [.. names.SelectMany(static name => new[] { $"{name}.pem", $"{name}.key" }).Where(name => System.IO.File.Exists(File(name)))];
@@ -38,12 +40,12 @@ internal sealed class CertificateFolder(string path, bool mayOverwrite, TimeProv
         }
     }
 
-    /// <summary>Writes NAME.pem and NAME.key, readable by the owner only, of an authority that is made if it is not there.</summary>
-    /// <param name="isNode">Whether it is for nodes among themselves.</param>
-    /// <param name="name">Of the files, and the common name.</param>
-    /// <param name="hosts">Under which a server is reached.</param>
-    /// <param name="uses">What it is for.</param>
-    /// <param name="validity">From now on.</param>
+    /// <summary>Issues a certificate as NAME.pem and NAME.key (readable only by the owner). Creates the CA if necessary.</summary>
+    /// <param name="isNode">Whether the certificate is for peer connections.</param>
+    /// <param name="name">The base file name and the common name.</param>
+    /// <param name="hosts">The server's host names and addresses.</param>
+    /// <param name="uses">The allowed uses of the certificate.</param>
+    /// <param name="validity">The validity period, starting now.</param>
     public void Issue(bool isNode, string name, IReadOnlyCollection<string> hosts, IReadOnlyCollection<CertificateUse> uses, TimeSpan validity)
     {
         using X509Certificate2 authority = Authority(isNode);
@@ -91,7 +93,7 @@ internal sealed class CertificateFolder(string path, bool mayOverwrite, TimeProv
         }
     }
 
-    /// <summary>Whole or not at all, and never readable by others for a moment.</summary>
+    /// <summary>Writes a file atomically, with its permissions set from the moment of creation.</summary>
     private static void Write(string file, string text, UnixFileMode mode)
     {
         string temporary = $"{file}.{Environment.ProcessId}.tmp";

@@ -8,7 +8,7 @@ using ErrorCodes = GoQueue.Core.ErrorCodes;
 
 namespace GoQueue.Cli.Cluster;
 
-/// <summary><c>goqueue cluster</c>: what the cluster looks like, and changes to it. Any node answers.</summary>
+/// <summary><c>goqueue cluster</c>: inspects and manages the cluster through any node.</summary>
 internal static class ClusterCommands
 {
     public static void AddTo(CommandTree tree)
@@ -33,7 +33,7 @@ internal static class ClusterCommands
         ConvertCommand.AddTo(tree, group);
     }
 
-    /// <summary>Runs with the cluster calls; what a changed cluster refuses is said in terms of these commands.</summary>
+    /// <summary>Runs an action with the cluster admin API and adds CLI hints to cluster errors.</summary>
     public static Task<ExitCode> WithClusterAsync(this Session session, Func<GoQueueClusterAdmin, Task<ExitCode>> work) => session.WithClientAsync(async client =>
     {
         try
@@ -149,7 +149,7 @@ internal static class ClusterCommands
             }));
     }
 
-    /// <summary>All pages.</summary>
+    /// <summary>Fetches all pages, up to the limit.</summary>
     public static async Task<List<PartitionStatus>> AllAsync(GoQueueClusterAdmin cluster, ListPartitionsRequest request, long limit, CancellationToken cancellationToken)
     {
         List<PartitionStatus> all = [];

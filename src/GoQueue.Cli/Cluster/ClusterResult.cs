@@ -10,7 +10,7 @@ using Enum = System.Enum;
 
 namespace GoQueue.Cli.Cluster;
 
-/// <summary>Answers about the cluster: the message itself as a document, and tables for people.</summary>
+/// <summary>Formats cluster responses as structured documents and tables.</summary>
 internal static class ClusterResult
 {
     public static CommandResult Of(GetClusterResponse cluster)
@@ -53,7 +53,7 @@ internal static class ClusterResult
             .Add("reassigning", Text(health.ReassigningPartitions))
             .Add("unclean events (total)", Text(health.UncleanEvents)));
 
-    /// <param name="millis">0: nothing is wrong with that, or an older node does not say.</param>
+    /// <param name="millis">When the problem began; 0 if there is no problem or an older node does not report the time.</param>
     private static string Since(long millis) => millis == 0 ? string.Empty : $", since {InstantText.Format(millis)}";
 
     public static CommandResult Of(ListBrokersResponse answer) =>

@@ -11,7 +11,7 @@ using GoQueue.Contracts.V1;
 
 namespace GoQueue.Cli.Cluster;
 
-/// <summary><c>goqueue cluster connections</c>: who is connected to which node.</summary>
+/// <summary><c>goqueue cluster connections</c>: lists each node's client connections.</summary>
 internal static class ConnectionsCommand
 {
     public static void AddTo(CommandTree tree, Command cluster)

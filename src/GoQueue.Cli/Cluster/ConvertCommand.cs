@@ -6,7 +6,10 @@ using GoQueue.Cli.Hosting;
 
 namespace GoQueue.Cli.Cluster;
 
-/// <summary><c>goqueue cluster convert-metadata</c>: the one command that works on files of stopped nodes. The server beside goqueue does it, because it knows them.</summary>
+/// <summary>
+/// <c>goqueue cluster convert-metadata</c>: the only command that works on the files of stopped nodes. It delegates to the server
+/// executable next to goqueue, which implements the file formats.
+/// </summary>
 internal static class ConvertCommand
 {
     public static void AddTo(CommandTree tree, Command cluster)

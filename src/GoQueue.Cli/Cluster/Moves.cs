@@ -10,13 +10,15 @@ using GoQueue.Contracts.V1;
 
 namespace GoQueue.Cli.Cluster;
 
-/// <summary>Moves of replicas as people write them, and waiting until they have arrived.</summary>
+/// <summary>Parses replica moves and waits for reassignments to complete.</summary>
 internal static class Moves
 {
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(500);
 
-    /// <summary><c>orders:0=n1,n2,n3</c>: a partition and the nodes it is to be on, the preferred leader first.</summary>
-    /// <exception cref="CommandFailure">It is not one.</exception>
+    /// <summary>
+    /// Parses a move such as <c>orders:0=n1,n2,n3</c>: a partition and its target nodes, with the preferred leader first.
+    /// </summary>
+    /// <exception cref="CommandFailure">The text is not a valid move.</exception>
     public static ReplicaMove Parse(string text)
     {
         int equals = text.IndexOf('=', StringComparison.Ordinal);
@@ -34,7 +36,7 @@ internal static class Moves
     }
 
     /// <summary>A plan as <c>reassign plan -o json</c> prints it.</summary>
-    /// <exception cref="CommandFailure">It is not one.</exception>
+    /// <exception cref="CommandFailure">The file is not a valid plan.</exception>
     public static async Task<IEnumerable<ReplicaMove>> ReadPlanAsync(Session session, string path)
     {
         ReadOnlyMemory<byte> text = await InputFiles.ReadTextAsync(path, session.Streams.Input, session.Cancel);
@@ -49,13 +51,13 @@ internal static class Moves
         }
     }
 
-    /// <summary>Says how far it is whenever that changes, until nothing moves.</summary>
+    /// <summary>Reports progress until the reassignment completes.</summary>
     public static async Task<Reassignment> WaitAsync(Session session, GoQueueClusterAdmin cluster, Reassignment now)
     {
         (int Done, long Left) said = (-1, 0);
         while (now.Moving.Count > 0)
         {
-            bool isNews = now.Done != said.Done || Math.Abs(said.Left - now.BytesLeft) > said.Left / 10; // a tenth less, or more
+            bool isNews = now.Done != said.Done || Math.Abs(said.Left - now.BytesLeft) > said.Left / 10; // changed by more than 10%
             if (isNews)
             {
                 said = (now.Done, now.BytesLeft);

@@ -7,7 +7,7 @@ using GoQueue.Contracts.V1;
 
 namespace GoQueue.Cli.Cluster;
 
-/// <summary>Nodes come and go: <c>add</c>, <c>drain</c>, <c>undrain</c>, <c>promote</c>, <c>remove</c>.</summary>
+/// <summary>Cluster membership commands: <c>add</c>, <c>drain</c>, <c>undrain</c>, <c>promote</c>, <c>remove</c>.</summary>
 internal static class NodeCommands
 {
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(500);

@@ -11,7 +11,7 @@ using GoQueue.Contracts.V1;
 
 namespace GoQueue.Cli.Cluster;
 
-/// <summary><c>goqueue cluster rates</c>: what each node did in the last hour.</summary>
+/// <summary><c>goqueue cluster rates</c>: shows each node's traffic during the last hour.</summary>
 internal static class RatesCommand
 {
     private static readonly string[] Shown = ["messagesIn", "messagesDelivered", "bytesIn", "bytesOut", "refusals", "deadLetters"];

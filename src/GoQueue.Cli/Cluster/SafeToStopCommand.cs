@@ -6,7 +6,7 @@ using GoQueue.Contracts.V1;
 
 namespace GoQueue.Cli.Cluster;
 
-/// <summary><c>goqueue cluster safe-to-stop</c>: for rolling restarts, by hand or by what runs the nodes.</summary>
+/// <summary><c>goqueue cluster safe-to-stop</c>: a check for manual or orchestrated rolling restarts.</summary>
 internal static class SafeToStopCommand
 {
     private const int PageSize = 10_000;

@@ -2,11 +2,12 @@ using GoQueue.Contracts.V1;
 
 namespace GoQueue.Cli.Cluster;
 
-/// <summary>What would stop working if one node stopped now, and would not if one waited for other nodes to catch up.</summary>
+/// <summary>Detects outages that stopping a node would cause now, but not after the other nodes have caught up.</summary>
 internal static class StopSafety
 {
     /// <summary>
-    /// Partitions that would refuse writes, or have no leader. One with a single replica is no reason: no waiting would change it.
+    /// Returns whether the partition would reject writes or have no leader. Ignores single-replica partitions, because waiting cannot help
+    /// them.
     /// </summary>
     public static bool WouldSuffer(PartitionStatus partition, string node)
     {
@@ -14,7 +15,9 @@ internal static class StopSafety
         return partition.Replicas.Count > 1 && partition.Replicas.Contains(node) && others < Math.Max(1, Math.Min(partition.MinInSync, partition.Replicas.Count - 1));
     }
 
-    /// <summary>Whether the other voters that are there can still decide. With fewer than three voters none can be spared, and waiting changes nothing.</summary>
+    /// <summary>
+    /// Returns whether the other online voters form a majority. Always true with fewer than three voters, because waiting cannot help.
+    /// </summary>
     public static bool QuorumHolds(IReadOnlyCollection<Broker> brokers, string node)
     {
         Broker[] voters = [.. brokers.Where(static broker => broker is { HasQuorumRole: true, QuorumRole: QuorumRole.Voter })];

@@ -5,8 +5,8 @@ using System.CommandLine.Parsing;
 namespace GoQueue.Cli.Completion;
 
 /// <summary>
-/// What can come next on a half-typed command line. It reads the same command tree as the parser, so it cannot go stale; it does not use the
-/// parser's own completion because that knows a line and a position, while shells hand over words they have already split and unquoted.
+/// Computes completions from the same command tree that the parser uses. The parser's own completion needs a line and a position, but
+/// shells pass words that are already split and unquoted.
 /// </summary>
 internal sealed class Completer(RootCommand root, Func<Symbol, bool> namesTopic, Func<IReadOnlyList<string>, ParseResult> parse)
 {
@@ -111,7 +111,7 @@ internal sealed class Completer(RootCommand root, Func<Symbol, bool> namesTopic,
 
     private static bool Named(Option option, string word) => string.Equals(option.Name, word, StringComparison.Ordinal) || option.Aliases.Contains(word);
 
-    /// <summary>Where the complete words lead: the command, its options, and an option that still waits for its value.</summary>
+    /// <summary>The parse state after the complete words: the command, its options and any option that still needs a value.</summary>
     private sealed class Position(Command command, List<Option> options)
     {
         public Command Command { get; private set; } = command;
@@ -156,21 +156,21 @@ internal sealed class Completer(RootCommand root, Func<Symbol, bool> namesTopic,
     }
 }
 
-/// <summary>Where the words to offer come from.</summary>
+/// <summary>The source of the completion candidates.</summary>
 internal enum CompletionKind
 {
-    /// <summary>They are in the answer.</summary>
+    /// <summary>The result contains the candidates.</summary>
     Words,
 
     /// <summary>The shell lists files.</summary>
     Files,
 
-    /// <summary>The server knows the topics.</summary>
+    /// <summary>The candidates are topic names from the server.</summary>
     Topics,
 }
 
 /// <summary>What the shell should offer.</summary>
-/// <param name="Typed">What is there already of the word.</param>
+/// <param name="Typed">The part of the word that is already typed.</param>
 internal sealed record CompletionAnswer(IReadOnlyList<CompletionItem> Items, CompletionKind Kind, string Typed)
 {
     public static readonly CompletionAnswer Nothing = new([], CompletionKind.Words, string.Empty);

@@ -74,7 +74,7 @@ internal static class CompletionCommand
         }
         catch (Exception e) when (e is GoQueueException or CommandFailure or OperationCanceledException or InvalidOperationException)
         {
-            return []; // A shell waits at the cursor; a server that is not there is no reason to disturb.
+            return []; // An unreachable server must not disrupt shell completion.
         }
     }
 }

@@ -1,8 +1,8 @@
 namespace GoQueue.Cli.Completion;
 
 /// <summary>
-/// The scripts that shells load. They only hand the typed words to <c>goqueue __complete</c> and show what it answers: lines of
-/// <c>word TAB description</c>, or <c>:files</c>.
+/// The shell completion scripts. They pass the typed words to <c>goqueue __complete</c> and display its output: lines of <c>word TAB
+/// description</c>, or <c>:files</c>.
 /// </summary>
 internal static class CompletionScripts
 {

@@ -79,7 +79,7 @@ internal sealed class ConsumeCommand
 
         ConsumerOptions consumerOptions = await options.ForConsumerAsync(session, client, session.Get(topic));
 
-        // A consumer waits for a server that may yet come; whoever types wants to be told now.
+        // Fail fast: the consumer itself would keep waiting for an unreachable server.
         await client.Admin.DescribeTopicAsync(session.Get(topic), session.Cancel);
         Task<string?> warning = consumerOptions is { StopAtEnd: true, Isolation: Isolation.Committed }
             ? OpenTransactions.FindWarningAsync(client, consumerOptions.Topic, consumerOptions.Partitions, session.Cancel)
@@ -107,7 +107,7 @@ internal sealed class ConsumeCommand
         return quiet && session.Get(options.Follow) ? Shortage(session, options, printer.Count) : ExitCode.Ok;
     }
 
-    /// <summary>Prints until the end, the maximum, or (false) nothing came for the time given.</summary>
+    /// <summary>Prints messages until the end or the maximum count. Returns false if the idle timeout expires first.</summary>
     private async Task<bool> ReadAsync(Session session, GoQueueConsumer consumer, MessagePrinter printer)
     {
         long max = session.Get(options.Max) ?? long.MaxValue;
@@ -120,7 +120,7 @@ internal sealed class ConsumeCommand
         {
             while (true)
             {
-                // Nothing more at hand: what is there must be seen now, not when the buffer is full.
+                // Flush the output whenever the next batch is not ready, so that messages appear promptly.
                 if (!await batches.NextAsync(session.Streams.Output.Flush, silence))
                 {
                     return true;
@@ -147,7 +147,7 @@ internal sealed class ConsumeCommand
         }
     }
 
-    /// <summary>The exit code after a time-out: fewer came than were asked for, if any number was.</summary>
+    /// <summary>Returns the exit code after a timeout, which is a failure only if a message count was requested.</summary>
     internal static ExitCode Shortage(Session session, ConsumeOptions options, long count)
     {
         if (session.Get(options.Max) is not { } wanted)

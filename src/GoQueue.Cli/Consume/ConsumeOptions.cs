@@ -8,7 +8,7 @@ using GoQueue.Client;
 
 namespace GoQueue.Cli.Consume;
 
-/// <summary>The options of <c>goqueue consume</c> and what they come to.</summary>
+/// <summary>Declares and interprets the options of <c>goqueue consume</c>.</summary>
 internal sealed class ConsumeOptions
 {
     public Option<string[]> Partitions { get; } = OptionOf.Texts("--partition", ["-p"], "Consume only this partition.", "NUMBER");
@@ -84,7 +84,7 @@ internal sealed class ConsumeOptions
     public IEnumerable<Option> All =>
         [Partitions, FromBeginning, Offset, FromTime, Follow, Max, Key, Headers, Format, Decode, QuietTime, Rack, OnTruncation, Isolation, Group, Acknowledge, Visibility, Exclusive, Single, KeyOrder];
 
-    /// <exception cref="CommandFailure">The format is wrong, or does not go with the output format.</exception>
+    /// <exception cref="CommandFailure">The format string is invalid.</exception>
     public MessageFormat ReadFormat(Session session)
     {
         if (session.Get(Format) is not { } text)
@@ -99,8 +99,8 @@ internal sealed class ConsumeOptions
 
     public MessageFilter Filter(Session session) => new(session.Get(Key), session.Get(Headers)!);
 
-    /// <summary>What a consumer of a group is to read.</summary>
-    /// <exception cref="CommandFailure">An option is for reading by offset.</exception>
+    /// <summary>Builds the options of a group consumer.</summary>
+    /// <exception cref="CommandFailure">An option cannot be used with a group.</exception>
     public GroupConsumerOptions ForGroup(Session session, string topic, string group)
     {
         foreach (Option option in new Option[] { Partitions, Offset, FromTime, Key, Headers, Rack, OnTruncation, Isolation })
@@ -126,7 +126,7 @@ internal sealed class ConsumeOptions
         };
     }
 
-    /// <summary>What the consumer is to read; asks the server where the last N messages begin.</summary>
+    /// <summary>Builds the consumer options. Queries the server to find the start of the last N messages.</summary>
     public async Task<ConsumerOptions> ForConsumerAsync(Session session, GoQueueClient client, string topic)
     {
         session.Exclusive(FromBeginning, Offset);
@@ -154,7 +154,7 @@ internal sealed class ConsumeOptions
         };
     }
 
-    /// <summary>Between the messages on standard output, so that whoever looks sees where.</summary>
+    /// <summary>Reports a log truncation. Flushes standard output first, so that the notice appears between the right messages.</summary>
     private static void SayLost(Session session, LogTruncation lost)
     {
         session.Streams.Output.Flush();
@@ -176,7 +176,7 @@ internal sealed class ConsumeOptions
         return options with { StartOffsets = await StartsAsync(options, session, client, offset) };
     }
 
-    /// <summary>Where to begin in each partition: at the offset, or at the end of one that does not reach it; with -N at the last N.</summary>
+    /// <summary>Returns each partition's start offset, capped at its high watermark. An offset of -N selects the last N messages.</summary>
     /// <exception cref="CommandFailure">No partition reaches the offset.</exception>
     private static async Task<Dictionary<int, long>> StartsAsync(ConsumerOptions options, Session session, GoQueueClient client, long offset)
     {

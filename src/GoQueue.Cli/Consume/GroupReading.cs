@@ -5,17 +5,17 @@ using GoQueue.Client;
 
 namespace GoQueue.Cli.Consume;
 
-/// <summary>What becomes of messages that were printed.</summary>
+/// <summary>Whether printed messages are acknowledged.</summary>
 internal enum Acknowledging
 {
     Auto,
     None,
 }
 
-/// <summary><c>goqueue consume --group</c>: prints messages as one of several workers, and acknowledges them when they have left this process.</summary>
+/// <summary><c>goqueue consume --group</c>: prints messages as a group member and acknowledges them after flushing the output.</summary>
 internal sealed class GroupReading(Session session, ConsumeOptions options, MessagePrinter printer)
 {
-    /// <summary>Messages printed before the output is flushed, though more are at hand.</summary>
+    /// <summary>The maximum number of messages printed between output flushes.</summary>
     private const int MostUnflushed = 1000;
 
     private readonly List<GroupMessage> unflushed = [];
@@ -40,7 +40,7 @@ internal sealed class GroupReading(Session session, ConsumeOptions options, Mess
         }
 
         Flush();
-        await consumer.DisposeAsync(); // before anything is said: the acknowledgements are answered, and the rest is given back
+        await consumer.DisposeAsync(); // Complete the acknowledgements and release the other messages before reporting.
         if (session.Interruption.Happened)
         {
             session.Notices.Say($"interrupted after {printer.Count} {(printer.Count == 1 ? "message" : "messages")}");
@@ -87,7 +87,7 @@ internal sealed class GroupReading(Session session, ConsumeOptions options, Mess
         }
     }
 
-    /// <summary>Only what the reader of the output can have is done.</summary>
+    /// <summary>Flushes the output and only then acknowledges the printed messages.</summary>
     private void Flush()
     {
         session.Streams.Output.Flush();

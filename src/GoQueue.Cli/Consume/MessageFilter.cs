@@ -4,15 +4,15 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Cli.Consume;
 
-/// <summary>Which messages are printed: those with a key, and with all of some headers.</summary>
-/// <param name="key">Null: any.</param>
+/// <summary>Selects the messages that have the given key and all the given headers.</summary>
+/// <param name="key">The required key; null matches any key.</param>
 /// <param name="headers">Names, or names with a value as <c>NAME=VALUE</c>.</param>
 internal sealed class MessageFilter(string? key, IReadOnlyList<string> headers)
 {
     private readonly byte[]? key = key is null ? null : Encoding.UTF8.GetBytes(key);
     private readonly (string Name, byte[]? Value)[] headers = [.. headers.Select(Parse)];
 
-    /// <summary>Whether it looks at headers; else they need not be read.</summary>
+    /// <summary>Whether the filter needs the message headers.</summary>
     public bool HasHeaders => headers.Length > 0;
 
     public bool Matches(in PrintedMessage message)

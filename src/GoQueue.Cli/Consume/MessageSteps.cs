@@ -1,10 +1,10 @@
 namespace GoQueue.Cli.Consume;
 
-/// <summary>Steps through messages that may not be there yet.</summary>
+/// <summary>Helpers for enumerating messages that may not have arrived yet.</summary>
 internal static class MessageSteps
 {
-    /// <summary>Moves on; when that has to wait, <paramref name="show"/> brings out what was printed so far.</summary>
-    /// <param name="messages">Where to move.</param>
+    /// <summary>Advances the enumerator. If it must wait, calls <paramref name="show"/> to flush the output.</summary>
+    /// <param name="messages">The enumerator to advance.</param>
     /// <param name="show">Called once, while the next message is awaited.</param>
     /// <param name="reading">Ends the wait.</param>
     public static async ValueTask<bool> NextAsync<T>(this IAsyncEnumerator<T> messages, Action show, CancellationTokenSource reading)
@@ -22,7 +22,7 @@ internal static class MessageSteps
         }
         catch
         {
-            // An enumerator cannot be disposed of while it moves, and its complaint would hide why this ends.
+            // Disposing an enumerator during MoveNextAsync throws, which would hide the original exception.
             await reading.CancelAsync();
             await ((Task)waiting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw;

@@ -6,7 +6,7 @@ namespace GoQueue.Cli.Contexts;
 /// <param name="Server">One address, or several of one cluster separated by commas.</param>
 internal sealed record CliContext(string Name, string? Server, string? Output)
 {
-    /// <summary>Authority and certificate for an address with TLS; null for none.</summary>
+    /// <summary>The CA and client certificate for TLS; null for none.</summary>
     public TlsFiles? Tls { get; init; }
 
     /// <summary>Path of a file with an API key or token; null for none.</summary>

@@ -15,7 +15,7 @@ internal sealed record ContextBook(string? Current, ImmutableSortedDictionary<st
 
     public ContextBook With(CliContext context) => this with { Contexts = Contexts.SetItem(context.Name, context) };
 
-    /// <summary>Without the context; when it was the current one, no context is current.</summary>
+    /// <summary>Returns a copy without the context. Removing the current context leaves none selected.</summary>
     public ContextBook Without(string name) =>
         new(string.Equals(Current, name, StringComparison.Ordinal) ? null : Current, Contexts.Remove(name));
 }

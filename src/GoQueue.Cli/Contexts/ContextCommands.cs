@@ -43,7 +43,7 @@ internal static class ContextCommands
         }
         catch (CommandFailure)
         {
-            return []; // Completion offers what it can; the command itself will say what is wrong with the file.
+            return []; // Completion is best effort; the command itself reports an invalid file.
         }
     }
 
@@ -124,7 +124,8 @@ internal static class ContextCommands
                 if (server is not null)
                 {
                     server = ServerAddresses.TryParse(server, out _)
-                        ? string.Join(',', server.Split(',', StringSplitOptions.TrimEntries)) // as it was written, so that a default port may change
+                        // stored as typed, so that the default port may change
+                        ? string.Join(',', server.Split(',', StringSplitOptions.TrimEntries))
                         : throw CommandFailure.Usage($"'{server}' (--server) is not a valid address", $"use {ServerAddresses.Expected}");
                 }
 
@@ -188,7 +189,7 @@ internal static class ContextCommands
             });
     }
 
-    /// <summary>A certificate replaces the old one with all that belonged to it.</summary>
+    /// <summary>Merges TLS settings. The certificate, key and password are replaced together.</summary>
     private static TlsFiles Merge(TlsFiles? old, TlsFiles given) =>
         given.Certificate is null && given.Key is null && given.Password is null && old is not null ? old with { Authority = given.Authority } : given with { Authority = given.Authority ?? old?.Authority };
 

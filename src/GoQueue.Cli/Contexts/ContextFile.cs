@@ -10,14 +10,14 @@ using YamlDotNet.RepresentationModel;
 namespace GoQueue.Cli.Contexts;
 
 /// <summary>
-/// The configuration file of the command line. Written whole to a temporary file beside it and renamed, readable by the owner only: contexts
-/// will hold credentials. Read strictly: a misspelt key is an error and not a silently missing setting.
+/// The CLI configuration file. Writes are atomic (temporary file and rename), and only the owner can read the file because contexts may
+/// hold credentials. Parsing is strict: an unknown key is an error.
 /// </summary>
 internal sealed class ContextFile(string path)
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
-    // A configuration file of a person; anything larger is some other file.
+    // Anything larger is unlikely to be a configuration file.
     private const long MaxBytes = 1 << 20;
 
     public string Path { get; } = path;
@@ -37,7 +37,7 @@ internal sealed class ContextFile(string path)
     }
 
     /// <summary>The contexts; an absent or empty file holds none.</summary>
-    /// <exception cref="CommandFailure">The file cannot be read or is not what it should be; says where.</exception>
+    /// <exception cref="CommandFailure">The file is unreadable or invalid. The message gives the location.</exception>
     public ContextBook Read()
     {
         try
@@ -78,7 +78,7 @@ internal sealed class ContextFile(string path)
             FileStreamOptions options = new() { Mode = FileMode.Create, Access = FileAccess.Write };
             if (OperatingSystem.IsWindows())
             {
-                Directory.CreateDirectory(directory); // Folders of a profile are the owner's there.
+                Directory.CreateDirectory(directory); // On Windows, profile folders are already private.
             }
             else
             {

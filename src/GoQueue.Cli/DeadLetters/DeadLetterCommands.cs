@@ -95,7 +95,10 @@ internal static class DeadLetterCommands
             })));
     }
 
-    /// <summary>A dead-letter topic is made for the first letter: without one there is nothing to do, unless the topic itself is not there.</summary>
+    /// <summary>
+    /// Runs a command and treats a missing dead-letter topic as empty, because that topic is created on first use. A missing source topic
+    /// is still an error.
+    /// </summary>
     public static async Task<ExitCode> UnlessThereAreNoneAsync(Session session, GoQueueClient client, string topic, Func<Task<ExitCode>> work)
     {
         try

@@ -4,7 +4,7 @@ using GoQueue.Client;
 
 namespace GoQueue.Cli.DeadLetters;
 
-/// <summary>A dead letter as JSON: the message as everywhere, and what is known of its end.</summary>
+/// <summary>Formats a dead-lettered message as the usual message JSON plus its failure details.</summary>
 internal static class DeadLetterJson
 {
     public static JsonObject Of(DeadLetter letter)

@@ -8,7 +8,7 @@ using GoQueue.Contracts.V1;
 
 namespace GoQueue.Cli.DeadLetters;
 
-/// <summary><c>goqueue dlq redrive</c> and <c>discard</c>: a plan, done at once and watched.</summary>
+/// <summary><c>goqueue dlq redrive</c> and <c>discard</c>: plan a job, start it immediately and monitor it.</summary>
 internal static class RedriveCommand
 {
     public static void AddTo(CommandTree tree, Command group)

@@ -6,11 +6,13 @@ using GoQueue.Contracts.V1;
 
 namespace GoQueue.Cli.DeadLetters;
 
-/// <summary>Has plans done while somebody looks on, until no letter is left that was asked for. Who is interrupted ends what runs.</summary>
+/// <summary>
+/// Runs redrive plans and shows progress until all selected messages are processed. An interruption stops the running job.
+/// </summary>
 internal sealed class RedriveWatch(Session session, GoQueueClient client, RedrivesPlanRequest ask)
 {
     private readonly string done = ask.Discard ? "discarded" : "redriven";
-    private long before; // sent by plans that are done
+    private long before; // messages sent by completed plans
     private long sent;
 
     public async Task<RedriveReport> RunAsync(Redrive plan)
@@ -20,7 +22,7 @@ internal sealed class RedriveWatch(Session session, GoQueueClient client, Redriv
             await ProgressDisplay.RunAsync(session, done, null, quiet: false, () => Interlocked.Read(ref sent), async () =>
             {
                 await DoAsync(plan);
-                while (plan.Unread > 0 && (!ask.HasMax || sent < ask.Max)) // there were too many for one
+                while (plan.Unread > 0 && (!ask.HasMax || sent < ask.Max)) // too many messages for one plan
                 {
                     RedrivesPlanRequest rest = ask.Clone();
                     if (ask.HasMax)

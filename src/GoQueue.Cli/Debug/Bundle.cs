@@ -6,7 +6,7 @@ using GoQueue.Cli.Output;
 
 namespace GoQueue.Cli.Debug;
 
-/// <summary>A zip archive of texts that only its owner can read. It appears under its name when it is whole.</summary>
+/// <summary>A zip archive of text files that only its owner can read. It gets its final name once it is complete.</summary>
 internal sealed class Bundle : IDisposable
 {
     private readonly string path;
@@ -22,7 +22,7 @@ internal sealed class Bundle : IDisposable
         archive = new ZipArchive(file, ZipArchiveMode.Create);
     }
 
-    /// <exception cref="CommandFailure">There is a file of this name.</exception>
+    /// <exception cref="CommandFailure">The path already exists.</exception>
     public static Bundle Create(string path, DateTimeOffset now)
     {
         if (File.Exists(path) || Directory.Exists(path))
@@ -50,7 +50,7 @@ internal sealed class Bundle : IDisposable
         content.Write(Encoding.UTF8.GetBytes(text));
     }
 
-    /// <summary>All is in it.</summary>
+    /// <summary>Closes the archive and gives it its final name.</summary>
     public void Complete()
     {
         archive.Dispose();
@@ -60,6 +60,6 @@ internal sealed class Bundle : IDisposable
     public void Dispose()
     {
         archive.Dispose();
-        File.Delete(partial); // what was not completed
+        File.Delete(partial); // removes an incomplete archive
     }
 }

@@ -9,7 +9,10 @@ using Google.Protobuf;
 
 namespace GoQueue.Cli.Debug;
 
-/// <summary>What is asked of the cluster and of each node. A question that fails leaves its reason in the place of the answer: a cluster that needs a bundle is seldom well.</summary>
+/// <summary>
+/// Collects diagnostics from the cluster and each node. A failed request is recorded and does not abort the bundle, because the cluster is
+/// probably unhealthy.
+/// </summary>
 internal sealed class BundleContents(GoQueueClient client, Bundle bundle, CancellationToken cancellationToken)
 {
     private const string Readme = """
@@ -31,7 +34,7 @@ internal sealed class BundleContents(GoQueueClient client, Bundle bundle, Cancel
 
     private readonly StringBuilder problems = new();
 
-    /// <returns>Who answered, and who did not.</returns>
+    /// <returns>Each node's response or failure.</returns>
     public async Task<IReadOnlyList<NodeAnswer<GetDiagnosticsResponse>>> AddAsync(int logLines)
     {
         bundle.Add("README.txt", Readme);

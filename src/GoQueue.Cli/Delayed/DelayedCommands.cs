@@ -140,7 +140,7 @@ internal static class DelayedCommands
     private static Option<string?> Key() =>
         OptionOf.Text("--schedule-key", "Identify the message by its schedule key instead of its partition and offset.", "KEY");
 
-    /// <exception cref="CommandFailure">It is not said which message is meant.</exception>
+    /// <exception cref="CommandFailure">The arguments do not identify a message.</exception>
     private static (int Partition, long Offset) Place(string[] words, string? key) => (words, key) switch
     {
         ([], not null) => default,

@@ -5,13 +5,13 @@ using System.Text.Json.Nodes;
 
 namespace GoQueue.Cli.Dev;
 
-/// <summary>What <c>goqueue dev --nodes</c> says when the cluster runs: where each node listens and what to type next.</summary>
+/// <summary>The startup banner of <c>goqueue dev --nodes</c>: each node's addresses and suggested commands.</summary>
 internal static class ClusterWelcome
 {
-    /// <param name="program">What to type for goqueue.</param>
-    /// <param name="nodes">Their processes.</param>
+    /// <param name="program">The command that invokes goqueue.</param>
+    /// <param name="nodes">The node processes.</param>
     /// <param name="ready">What each node announced, in the order of the nodes.</param>
-    /// <param name="isForPeople">Else one line of JSON for whoever started this.</param>
+    /// <param name="isForPeople">True for human-readable text, false for one line of JSON.</param>
     /// <param name="security">Null without TLS and authentication.</param>
     public static string Text(string program, IReadOnlyList<DevNode> nodes, IReadOnlyList<ReadyLine> ready, string data, bool ephemeral, bool isForPeople, DevSecurity? security) =>
         isForPeople ? Greeting(program, nodes, ready, data, ephemeral, security) : Line(nodes, ready, security);

@@ -5,8 +5,8 @@ using GoQueue.Cli.Hosting;
 namespace GoQueue.Cli.Dev;
 
 /// <summary>
-/// Several servers of one cluster beside this process. They start together, because a cluster forms when all of it is there; they stop one after the
-/// other, so that each hands over what it leads.
+/// A cluster of child server processes. They start together, because formation needs all nodes. They stop one at a time, so that each can
+/// transfer its leaderships.
 /// </summary>
 internal sealed class DevCluster : IDisposable
 {
@@ -25,10 +25,10 @@ internal sealed class DevCluster : IDisposable
 
     public IReadOnlyList<DevNode> Nodes => nodes;
 
-    /// <summary>Completes when every server is ready; never when one ends before.</summary>
+    /// <summary>Completes when every server is ready. Never completes if a server exits first.</summary>
     public Task<ReadyLine[]> Ready { get; }
 
-    /// <summary>Completes with the first of these servers that ends; before <see cref="Ready"/> that means that there will be no cluster.</summary>
+    /// <summary>Completes when any of the initial servers exits. If that happens before <see cref="Ready"/>, startup has failed.</summary>
     public Task EndOfStart { get; }
 
     /// <param name="start">Starts the server of a node.</param>
@@ -55,7 +55,9 @@ internal sealed class DevCluster : IDisposable
         return new DevCluster(nodes);
     }
 
-    /// <summary>Ends all servers, the last one first; a second signal asks those that are left at once, a third ends them.</summary>
+    /// <summary>
+    /// Stops the servers in reverse order. A second signal stops the remaining servers concurrently, and a third kills them.
+    /// </summary>
     public async Task<ExitCode> StopAsync(Interruption interruption)
     {
         interruption.OnSecond = StopFaster;
@@ -96,14 +98,14 @@ internal sealed class DevCluster : IDisposable
     }
 }
 
-/// <summary>One node of the cluster and its process, which another one may follow.</summary>
+/// <summary>A cluster node and its current process.</summary>
 internal sealed class DevNode(DevNodePlan plan, DevServer server)
 {
     public DevNodePlan Plan { get; } = plan;
 
     public DevServer Server { get; private set; } = server;
 
-    /// <summary>Puts a new process in the place of one that has ended.</summary>
+    /// <summary>Replaces a process that has exited.</summary>
     public void Replace(DevServer next)
     {
         Server.Dispose();
@@ -116,7 +118,7 @@ internal sealed record DevNodePlan(string Id, string Folder, int HttpPort, int G
 {
     public int KafkaPort { get; init; }
 
-    /// <summary>The same on the ports that a server of it has taken.</summary>
+    /// <summary>Returns this plan with the ports that the server actually bound.</summary>
     public DevNodePlan On(ReadyLine ready) => this with { HttpPort = PortOf(ready.Http), GrpcPort = PortOf(ready.Grpc), MetricsPort = ready.Metrics is null ? MetricsPort : PortOf(ready.Metrics), KafkaPort = ready.Kafka is null ? KafkaPort : PortOf(ready.Kafka) };
 
     private static int PortOf(string endpoint) => IPEndPoint.Parse(endpoint).Port;

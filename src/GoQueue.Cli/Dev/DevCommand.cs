@@ -9,7 +9,7 @@ using GoQueue.Cli.Values;
 
 namespace GoQueue.Cli.Dev;
 
-/// <summary><c>goqueue dev</c>: a broker on this machine with one word.</summary>
+/// <summary><c>goqueue dev</c>: starts a local broker or cluster.</summary>
 internal sealed class DevCommand
 {
     private const int UsualHttpPort = 8080;
@@ -18,7 +18,7 @@ internal sealed class DevCommand
     private const int UsualPeerPort = 7000;
     private const int MostNodes = 9;
 
-    // 128 and the number of SIGKILL.
+    // 128 + SIGKILL.
     private const int KilledCode = 137;
 
     // A log of some size takes a while to check after a crash; silence for longer than this would look like a hang.
@@ -60,7 +60,7 @@ internal sealed class DevCommand
         DefaultValueFactory = _ => [],
     };
 
-    private DevSecurity? security; // of the one run
+    private DevSecurity? security; // set once per run
 
     public static void AddTo(CommandTree tree)
     {
@@ -132,7 +132,7 @@ internal sealed class DevCommand
 
     private async Task<ExitCode> RunClusterAsync(Session session, ServerExecutable executable, IPAddress address, PortChoice ports, string folder, int count, bool temporary)
     {
-        // Others must know the peer port before the server is there, so it is chosen here.
+        // Peer ports must be known before the servers start, so they are chosen here.
         bool isAnyPort = session.Get(httpPort) == 0;
         List<DevNodePlan> plans = [];
         for (int i = 0; i < count; i++)
@@ -174,7 +174,7 @@ internal sealed class DevCommand
             session.Streams.WriteText(ClusterWelcome.Text(ProgramName.Find(session.Environment), cluster.Nodes, await cluster.Ready, folder, temporary, session.Format == OutputFormat.Table, security));
             session.Streams.Output.Flush();
             Task[] keepers = [.. cluster.Nodes.Select(node => KeepAsync(session, cluster, node, start, asked))];
-            await await Task.WhenAny(keepers); // the first to end was asked to, or cannot start anything
+            await await Task.WhenAny(keepers); // a keeper ends only on shutdown or when a restart fails
             await Task.WhenAll(keepers);
         }
 
@@ -192,7 +192,9 @@ internal sealed class DevCommand
         return end;
     }
 
-    /// <summary>Starts a node again whenever it ends, after a while and on the same ports, until <paramref name="asked"/> to stop.</summary>
+    /// <summary>
+    /// Restarts a node on the same ports, after a delay, whenever it exits. Runs until <paramref name="asked"/> completes.
+    /// </summary>
     private async Task KeepAsync(Session session, DevCluster cluster, DevNode node, Func<DevNodePlan, Task<DevServer>> start, Task asked)
     {
         TimeSpan pause = session.Get(restartAfter) ?? UsualRestart;
@@ -238,16 +240,16 @@ internal sealed class DevCommand
     private static Task<DevServer> StartAsync(Session session, ServerExecutable executable, IEnumerable<string> arguments, Action<string>? log)
     {
         ProcessStartInfo start = executable.Start(arguments);
-        start.Environment.TryAdd("GOQUEUE_CONSOLE_MODE", "write"); // below what the server's own arguments say
+        start.Environment.TryAdd("GOQUEUE_CONSOLE_MODE", "write"); // server arguments take precedence
         if (session.Verbose)
         {
-            start.Environment.TryAdd("GOQUEUE_LOG_LEVEL", "debug"); // below what the server's own arguments say
+            start.Environment.TryAdd("GOQUEUE_LOG_LEVEL", "debug"); // server arguments take precedence
         }
 
         return DevServer.StartAsync(start, log);
     }
 
-    /// <summary>Its ports are the named or usual ones plus its place.</summary>
+    /// <summary>Plans a node, whose ports are the requested or default ports plus its index.</summary>
     private DevNodePlan Plan(string id, string folder, int place, PortChoice ports, Session session)
     {
         return new DevNodePlan(
@@ -258,7 +260,7 @@ internal sealed class DevCommand
             Choose(metricsPort, "metrics", UsualMetricsPort),
             PeerPort: 0)
         {
-            // Whoever takes free ports does not name this one, and may start several at once.
+            // With --http-port 0, also use a free Kafka port: the user may be starting several brokers concurrently.
             KafkaPort = session.Get(kafkaPort) is null && session.Get(httpPort) == 0 ? 0 : Choose(kafkaPort, "Kafka", UsualKafkaPort),
         };
 
@@ -288,7 +290,7 @@ internal sealed class DevCommand
 
     private async Task<ExitCode> FollowAsync(Session session, DevServer server, string folder, bool temporary)
     {
-        // The server drains at the first signal and leaves at the second; whoever asks a third time wants it gone.
+        // The first signal drains the server, the second makes it exit, and the third kills it.
         int impatience = 0;
         session.Interruption.OnSecond = () => (Interlocked.Increment(ref impatience) == 1 ? server.Terminate : (Action)server.Kill)();
         using CancellationTokenRegistration forward = session.Cancel.Register(server.Terminate);
@@ -301,7 +303,7 @@ internal sealed class DevCommand
             await Task.WhenAny(server.Ready, server.Ended);
         }
 
-        // All output is read when it has ended, so a server that was ready for a moment only is announced, too.
+        // Ended completes after all output is read, so even a server that was ready only briefly is announced.
         if (server.Ready.IsCompleted)
         {
             Announce(session, await server.Ready, folder, temporary, server.ProcessId);
@@ -328,7 +330,7 @@ internal sealed class DevCommand
         session.Streams.Output.Flush();
     }
 
-    /// <summary>For people; a script takes what it needs from the ready line.</summary>
+    /// <summary>Saves a CLI context for interactive use. Scripts read the ready line instead.</summary>
     private void KeepContext(Session session, params ReadyLine[] ready)
     {
         if (session.Format != OutputFormat.Table)
@@ -373,7 +375,7 @@ internal sealed class DevCommand
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // It is in the temporary folder, which the system empties.
+            // The operating system eventually cleans the temporary directory.
         }
     }
 }

@@ -9,15 +9,18 @@ using GoQueue.Client;
 
 namespace GoQueue.Cli.Dev;
 
-/// <summary>What <c>goqueue dev --secure</c> turns on: TLS on every port and authentication, with certificates and an admin's key in a folder beside the data, and a context with both.</summary>
+/// <summary>
+/// Sets up <c>goqueue dev --secure</c>: TLS on every port and authentication. Stores the certificates and an admin key next to the data
+/// directory, and saves a context that uses both.
+/// </summary>
 internal sealed class DevSecurity
 {
-    /// <summary>A name that nobody else gives.</summary>
+    /// <summary>A context name that is unlikely to collide with the user's own.</summary>
     private const string Context = "goqueue-dev";
 
     private static readonly TimeSpan Validity = TimeSpan.FromDays(90);
 
-    /// <summary>Variables that count more than the context in use.</summary>
+    /// <summary>Environment variables that override the current context.</summary>
     private static readonly string[] Overruling = ["GOQUEUE_SERVER", "GOQUEUE_API_KEY", "GOQUEUE_KEY_FILE", "GOQUEUE_CLI_TLS_CA"];
 
     private readonly CertificateFolder files;
@@ -27,18 +30,18 @@ internal sealed class DevSecurity
         this.files = files;
     }
 
-    /// <summary>Whom clients have to trust.</summary>
+    /// <summary>The CA certificate that clients must trust.</summary>
     public string Authority => files.ClientAuthority;
 
     public string Folder => files.Path;
 
-    /// <summary>An admin's key, made by the server that starts first.</summary>
+    /// <summary>The admin key file, created by the first server to start.</summary>
     public string KeyFile => files.File("admin.key");
 
-    /// <summary>What commands need behind them to reach this broker; nothing when the context is in use.</summary>
+    /// <summary>The option that commands need to reach this broker; empty if its context is current.</summary>
     public string ContextOption { get; private set; } = $" --context {Context}";
 
-    /// <summary>New certificates for every start; the authorities stay, so that clients may go on.</summary>
+    /// <summary>Issues new certificates on every start. The CAs are kept, so existing clients keep working.</summary>
     public static DevSecurity Prepare(string dataFolder, IPAddress address, TimeProvider time)
     {
         CertificateFolder files = new($"{dataFolder.TrimEnd(Path.DirectorySeparatorChar)}-certificates", mayOverwrite: true, time);
@@ -50,7 +53,7 @@ internal sealed class DevSecurity
 
     public IEnumerable<string> ServerArguments() => [.. CertificateCommands.ServerArguments(files), "--set", "auth.enabled=true", "--set", $"auth.admin-key-file={KeyFile}"];
 
-    /// <summary>Other terminals need no options then, unless another context is in use there, which stays so.</summary>
+    /// <summary>Saves the development context, and makes it current unless another context already is.</summary>
     /// <param name="grpc">Where the servers listen.</param>
     /// <exception cref="CommandFailure">The file with the contexts cannot be used.</exception>
     public void KeepContext(Func<string, string?> variable, IEnumerable<string> grpc)
@@ -64,7 +67,7 @@ internal sealed class DevSecurity
         ContextOption = isInUse ? string.Empty : ContextOption;
     }
 
-    /// <summary>Its files are about to be deleted.</summary>
+    /// <summary>Removes the development context before its files are deleted.</summary>
     public void ForgetContext(Func<string, string?> variable)
     {
         try
@@ -78,11 +81,11 @@ internal sealed class DevSecurity
         }
         catch (CommandFailure)
         {
-            // Whoever uses it is told what is wrong with it.
+            // The next command that uses the context file reports the error.
         }
     }
 
-    /// <summary>The ready line of a server, with what its clients need.</summary>
+    /// <summary>Adds the CA and key file paths to a server's ready line.</summary>
     public string WithFiles(string line)
     {
         JsonObject ready = JsonNode.Parse(line)!.AsObject();

@@ -4,7 +4,7 @@ using GoQueue.Cli.Hosting;
 
 namespace GoQueue.Cli.Dev;
 
-/// <summary>A goqueue-server process that runs beside this one: its ready line, its last log lines, its end.</summary>
+/// <summary>A goqueue-server child process, with its ready line, recent log lines and exit code.</summary>
 internal sealed class DevServer : IDisposable
 {
     // Enough to show why a start failed.
@@ -14,7 +14,7 @@ internal sealed class DevServer : IDisposable
     private readonly Queue<string> lastLines = new();
     private readonly TaskCompletionSource<ReadyLine> ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    // Set by the reader of the output, read by whoever ends the server.
+    // Written by the output reader and read by the thread that stops the server.
     private volatile bool isLaunched;
     private volatile bool isCalledOff;
 
@@ -23,7 +23,7 @@ internal sealed class DevServer : IDisposable
         this.process = process;
     }
 
-    /// <summary>Completes with the ready line; never when the server ends before.</summary>
+    /// <summary>Completes with the ready line. Never completes if the server exits first.</summary>
     public Task<ReadyLine> Ready => ready.Task;
 
     /// <summary>Completes with the exit code, after all output was read.</summary>
@@ -60,7 +60,9 @@ internal sealed class DevServer : IDisposable
         return server;
     }
 
-    /// <summary>Asks the server to drain and end; one that is not there yet is not started at all (see <see cref="ServerLauncher"/>).</summary>
+    /// <summary>
+    /// Requests a graceful shutdown, or cancels the launch if the server has not started (see <see cref="ServerLauncher"/>).
+    /// </summary>
     public void Terminate()
     {
         if (!isLaunched)
@@ -74,7 +76,7 @@ internal sealed class DevServer : IDisposable
         }
     }
 
-    /// <summary>Ends the server at once; what was acknowledged is on the disk anyway.</summary>
+    /// <summary>Kills the server. Acknowledged data is already on disk.</summary>
     public void Kill()
     {
         try
@@ -83,7 +85,7 @@ internal sealed class DevServer : IDisposable
         }
         catch (InvalidOperationException)
         {
-            // It has ended by itself.
+            // The process has already exited.
         }
     }
 
@@ -99,7 +101,7 @@ internal sealed class DevServer : IDisposable
         }
         catch (Exception e)
         {
-            // Completed already when only the waiting failed: the process object was disposed at the end.
+            // The task is already complete if only the wait failed, because the process object was disposed.
             started.TrySetException(e);
         }
     }

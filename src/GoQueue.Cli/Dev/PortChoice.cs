@@ -5,12 +5,12 @@ using GoQueue.Cli.Failures;
 namespace GoQueue.Cli.Dev;
 
 /// <summary>
-/// Picks the ports of a development server. A port the user asked for is used or refused; a default one that is taken is replaced by a free
-/// one with a note, because someone who only types <c>goqueue dev</c> wants a broker and not a lesson about ports.
+/// Chooses the ports of a development server. A requested port that is in use is an error. A default port that is in use is replaced by a
+/// free one, with a notice, so that a plain <c>goqueue dev</c> just works.
 /// </summary>
 internal sealed class PortChoice(IPAddress bind)
 {
-    // Below the range from which the system draws the ports of outgoing connections: nobody takes one between the choice and the start of the server.
+    // Below the ephemeral port range, so that no outgoing connection takes the port before the server binds it.
     private const int FirstKnown = 16_000;
     private const int LastKnown = 32_000;
     private const int Attempts = 10_000;
@@ -18,7 +18,7 @@ internal sealed class PortChoice(IPAddress bind)
     private readonly List<string> notes = [];
     private readonly HashSet<int> known = [];
 
-    /// <summary>What was replaced by what.</summary>
+    /// <summary>Notices about replaced ports.</summary>
     public IReadOnlyList<string> Notes => notes;
 
     /// <summary>The port to pass to the server; 0 lets it take a free one.</summary>
@@ -43,7 +43,7 @@ internal sealed class PortChoice(IPAddress bind)
         return 0;
     }
 
-    /// <summary>A port that others must know before the server is there: the usual one, or a free one.</summary>
+    /// <summary>Chooses a port that peers must know before the server starts: the default port or a free one.</summary>
     /// <exception cref="CommandFailure">None is free.</exception>
     public int ChooseKnown(string listener, int usual)
     {

@@ -7,7 +7,7 @@ namespace GoQueue.Cli.Dev;
 /// <summary>The goqueue-server program that <c>goqueue dev</c> starts: the one beside goqueue, or the one named by <c>GOQUEUE_SERVER_EXE</c>.</summary>
 internal sealed record ServerExecutable(string Path)
 {
-    /// <exception cref="CommandFailure">There is none.</exception>
+    /// <exception cref="CommandFailure">The executable was not found.</exception>
     public static ServerExecutable Find(string baseDirectory, Func<string, string?> variable)
     {
         if (variable("GOQUEUE_SERVER_EXE") is { Length: > 0 } named)
@@ -34,8 +34,8 @@ internal sealed record ServerExecutable(string Path)
     }
 
     /// <summary>
-    /// How to start it: through <see cref="ServerLauncher"/>, which puts it into a process group of its own. Ctrl-C at a terminal then reaches
-    /// goqueue alone, which passes it on once; the server takes a second signal for impatience.
+    /// Returns start information that runs the server through <see cref="ServerLauncher"/>, in its own process group. Ctrl-C then reaches
+    /// only goqueue, which forwards it once; a second signal would make the server skip its graceful shutdown.
     /// </summary>
     public ProcessStartInfo Start(IEnumerable<string> arguments)
     {

@@ -7,18 +7,18 @@ using GoQueue.Cli.Hosting;
 namespace GoQueue.Cli.Dev;
 
 /// <summary>
-/// The hidden step between <c>goqueue dev</c> and the server. It moves into a process group of its own, asks the kernel for SIGTERM when its
-/// parent dies (a killed <c>goqueue dev</c> leaves no server behind), says <see cref="LaunchedLine"/>, and becomes the server.
+/// The hidden launcher between <c>goqueue dev</c> and the server. It creates its own process group, requests SIGTERM on parent death (to
+/// avoid an orphaned server), prints <see cref="LaunchedLine"/> and execs the server.
 /// <para>
-/// A SIGTERM that came while this step still ran would be taken by the runtime's handler and be gone with it: nobody would ask the server again.
-/// So whoever starts it kills it until the line was said, which costs nothing as no server is there yet; from the line on SIGTERM ends whatever runs.
+/// Until that line is printed, the runtime's handler could swallow a SIGTERM. The parent therefore uses SIGKILL before the line, which is
+/// safe because no server is running yet, and SIGTERM after it.
 /// </para>
 /// </summary>
 internal static class ServerLauncher
 {
     public const string CommandName = "__server";
 
-    /// <summary>What it prints before it becomes the server: from here on SIGTERM is heard.</summary>
+    /// <summary>Printed just before exec. SIGTERM is effective from this point on.</summary>
     public const string LaunchedLine = """{"event":"launched"}""";
 
     public static void AddTo(CommandTree tree)
@@ -34,7 +34,7 @@ internal static class ServerLauncher
         _ = NativeMethods.ProcessControl(NativeMethods.ParentDeathSignal, NativeMethods.SigTerm);
         if (NativeMethods.ParentProcess() != parent)
         {
-            return ExitCode.Interrupted; // It died between the two calls and nobody would be told.
+            return ExitCode.Interrupted; // The parent died between the two calls, so no signal will arrive.
         }
 
         NativeMethods.ResetSignal(NativeMethods.SigTerm);

@@ -4,20 +4,20 @@ using GoQueue.Cli.Values;
 
 namespace GoQueue.Cli.Dev;
 
-/// <summary>What <c>goqueue dev</c> says when the broker runs: where it listens and what to type next.</summary>
+/// <summary>The startup banner of <c>goqueue dev</c>: the broker's addresses and suggested commands.</summary>
 internal static class Welcome
 {
-    /// <param name="program">What to type for goqueue.</param>
+    /// <param name="program">The command that invokes goqueue.</param>
     /// <param name="ready">What the server announced.</param>
-    /// <param name="data">Its folder.</param>
-    /// <param name="ephemeral">Whether that is deleted at the end.</param>
-    /// <param name="processId">Of the server.</param>
+    /// <param name="data">The data directory.</param>
+    /// <param name="ephemeral">Whether the data directory is deleted on exit.</param>
+    /// <param name="processId">The server's process ID.</param>
     /// <param name="security">Null without TLS and authentication.</param>
     public static string Text(string program, ReadyLine ready, string data, bool ephemeral, int processId, DevSecurity? security = null)
     {
         string http = security is null ? "http" : "https";
         string curl = security is null ? "curl -s" : $"curl -s --cacert {ShellText.Quote(security.Authority)} -H \"Authorization: Bearer $(cat {ShellText.Quote(security.KeyFile)})\"";
-        // Only an address that is not the usual one has to be typed.
+        // Only a non-default address needs --server.
         string server = security is not null ? security.ContextOption : string.Equals(ready.Grpc, ServerAddress.Default.ToString(), StringComparison.Ordinal) ? string.Empty : $" --server {ready.Grpc}";
         StringBuilder text = new();
         text.AppendLine(CultureInfo.InvariantCulture, $"GoQueue is running (process {processId}). Stop it with Ctrl-C.");

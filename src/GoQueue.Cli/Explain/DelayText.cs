@@ -6,10 +6,10 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Cli.Explain;
 
-/// <summary>What the headers of a message say of its delay.</summary>
+/// <summary>Describes a message's delay from its headers.</summary>
 internal static class DelayText
 {
-    /// <summary>Empty for a message that was delivered at once.</summary>
+    /// <summary>Returns an empty string for a message that was not delayed.</summary>
     public static string Of(ConsumedMessage message)
     {
         if (!long.TryParse(Header(message.Headers, DelayHeaders.DeliverAt), NumberStyles.None, CultureInfo.InvariantCulture, out long dueAt))
@@ -21,7 +21,7 @@ internal static class DelayText
         return $"; it was due at {InstantText.Format(dueAt)}{Origin(message.Headers)} and was delivered {DurationText.Format(late)} later";
     }
 
-    /// <summary>Whose it is, if it has a name.</summary>
+    /// <summary>Describes the message's schedule or schedule key, if any.</summary>
     public static string Origin(IReadOnlyList<RecordHeader> headers) =>
         Header(headers, DelayHeaders.Schedule) is { } schedule ? $" by schedule {schedule}"
         : Header(headers, DelayHeaders.ScheduleKey) is { } key ? $" under schedule key {key}"

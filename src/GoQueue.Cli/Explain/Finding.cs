@@ -1,6 +1,6 @@
 namespace GoQueue.Cli.Explain;
 
-/// <summary>What is known of a message in one place.</summary>
-/// <param name="State">A word or two.</param>
-/// <param name="Why">The facts that it rests on.</param>
+/// <summary>The state of a message in the log or in one consumer group.</summary>
+/// <param name="State">A short label.</param>
+/// <param name="Why">The evidence for the state.</param>
 internal sealed record Finding(string State, string Why);

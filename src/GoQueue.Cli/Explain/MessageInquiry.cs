@@ -7,14 +7,14 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Cli.Explain;
 
-/// <summary>Puts together what the broker's ordinary answers say about one message.</summary>
+/// <summary>Determines the state of one message from ordinary broker responses.</summary>
 internal sealed class MessageInquiry(GoQueueClient client, string topic, int partition, long offset, CancellationToken cancel)
 {
     private readonly PartitionName place = new(topic, partition);
     private ConsumedMessage? message;
     private bool isReadable;
 
-    /// <summary>First: the others build on it.</summary>
+    /// <summary>Looks the message up in the log. Call this first; the other queries use its result.</summary>
     public async Task<Finding> AskLogAsync()
     {
         PartitionOffsets range = await client.Admin.GetOffsetsAsync(topic, partition, null, cancel);
@@ -129,7 +129,7 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
         return null;
     }
 
-    /// <summary>Letters keep the time of their message, so those from then on are enough.</summary>
+    /// <summary>Finds the dead-lettered copy. It keeps the original timestamp, so the search starts at that time.</summary>
     private async Task<DeadLetter?> FindLetterAsync(string group)
     {
         if (GoQueueDeadLetters.IsDeadLetterTopic(topic))
@@ -156,7 +156,7 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
         }
         catch (GoQueueException none) when (none.Code == ErrorCode.UnknownTopic)
         {
-            // nothing of this topic was ever given up
+            // No message of this topic has been dead-lettered.
         }
 
         return null;

@@ -4,7 +4,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Cli.Failures;
 
-/// <summary>The one place where exceptions of the libraries become an exit code, what happened, and what to do next.</summary>
+/// <summary>Translates library exceptions into an exit code, an error message and a hint.</summary>
 internal static class FailureTranslation
 {
     public static CommandFailure Translate(Exception exception, bool interrupted) => exception switch
@@ -19,7 +19,7 @@ internal static class FailureTranslation
             exception),
     };
 
-    /// <summary>A refusal or failure that the client library reports. What to do next is said in terms of this command line where it has words for it.</summary>
+    /// <summary>Translates a client library error, with a CLI-specific hint where one exists.</summary>
     public static CommandFailure OfServer(GoQueueException failure, ServerAddresses? server) => failure.Code switch
     {
         ErrorCode.Unreachable when IsAboutTls(failure) => new CommandFailure(
@@ -65,7 +65,8 @@ internal static class FailureTranslation
         _ => Refused(failure, failure.Advice),
     };
 
-    // A server of HTTP/1.1 says so and closes the connection; whichever is seen first is reported, and the second has a text only.
+    // An HTTP/1.1 server responds and closes the connection. The client may report either event, and the close is recognizable only by its
+    // message text.
     private static bool IsOtherProtocol(GoQueueException failure) => failure.InnerException is HttpRequestException cause
         && (cause.HttpRequestError is HttpRequestError.HttpProtocolError or HttpRequestError.InvalidResponse || cause.Message.Contains("HTTP/2 handshake", StringComparison.Ordinal));
 

@@ -3,17 +3,17 @@ using GoQueue.Cli.Output;
 
 namespace GoQueue.Cli.Failures;
 
-/// <summary>Says what is wrong with a command line: every mistake once, the nearest known word, and where the help is.</summary>
+/// <summary>Reports command-line errors without duplicates, with spelling suggestions and a pointer to the help.</summary>
 internal static class UsageErrors
 {
-    // Further than this a suggestion is a guess.
+    // The maximum edit distance of a suggestion.
     private const int MostEdits = 2;
 
     public static int Report(ParseResult parse, CommandStreams streams)
     {
         Command command = parse.CommandResult.Command;
 
-        // The parser says of an unknown command that a command is missing, too; one complaint is enough.
+        // For an unknown command, the parser also reports a missing command. Suppress that second error.
         bool unknownWord = parse.UnmatchedTokens.Count > 0 && parse.Errors.Count > 1;
         foreach (string message in parse.Errors.Where(error => !unknownWord || !error.Message.StartsWith("Required command", StringComparison.Ordinal)).Select(error => error.Message.Trim().ReplaceLineEndings(" ")).Distinct(StringComparer.Ordinal))
         {

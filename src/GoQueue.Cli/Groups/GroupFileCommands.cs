@@ -11,7 +11,7 @@ using GoQueue.Contracts.V1;
 
 namespace GoQueue.Cli.Groups;
 
-/// <summary><c>goqueue group export</c> and <c>import</c>: the place of a group as a small file.</summary>
+/// <summary><c>goqueue group export</c> and <c>import</c>: save and load a group's committed offsets.</summary>
 internal static class GroupFileCommands
 {
     public static void AddTo(CommandTree tree, Command group)
@@ -74,8 +74,8 @@ internal static class GroupFileCommands
             }));
     }
 
-    /// <summary>What <c>reset-offsets --dry-run -o json</c> prints.</summary>
-    /// <exception cref="CommandFailure">It is something else.</exception>
+    /// <summary>Reads a plan printed by <c>reset-offsets --dry-run -o json</c>.</summary>
+    /// <exception cref="CommandFailure">The file is not a valid plan.</exception>
     public static async Task<IReadOnlyList<PositionMove>> ReadPlanAsync(Session session, string path)
     {
         ReadOnlyMemory<byte> text = await InputFiles.ReadTextAsync(path, session.Streams.Input, session.Cancel);

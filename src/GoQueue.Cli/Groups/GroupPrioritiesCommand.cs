@@ -9,7 +9,7 @@ using GoQueue.Client;
 
 namespace GoQueue.Cli.Groups;
 
-/// <summary><c>goqueue group priorities</c>: what waits of each priority.</summary>
+/// <summary><c>goqueue group priorities</c>: shows the backlog of each priority.</summary>
 internal static class GroupPrioritiesCommand
 {
     public static void AddTo(CommandTree tree, Command group)

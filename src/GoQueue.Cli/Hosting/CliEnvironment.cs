@@ -2,7 +2,7 @@ using GoQueue.Cli.Output;
 
 namespace GoQueue.Cli.Hosting;
 
-/// <summary>What the command line takes from its surroundings; tests pass their own.</summary>
+/// <summary>The CLI's process environment, which tests replace.</summary>
 internal sealed record CliEnvironment
 {
     public required CommandStreams Streams { get; init; }

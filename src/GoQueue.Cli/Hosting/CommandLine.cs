@@ -4,10 +4,10 @@ using GoQueue.Cli.Output;
 
 namespace GoQueue.Cli.Hosting;
 
-/// <summary>Parses the arguments, runs the command, and turns every way it can end into an exit code and words.</summary>
+/// <summary>Parses the arguments, runs the command and converts the outcome into an exit code and a message.</summary>
 internal static class CommandLine
 {
-    // Arguments mean what they say: no @file expansion (a message may begin with @) and no bundling (-1h is a time).
+    // Disable @file expansion (a message may begin with @) and option bundling (-1h is a time).
     private static readonly ParserConfiguration Parser = new() { ResponseFileTokenReplacer = null, EnablePosixBundling = false };
 
     public static async Task<int> RunAsync(IReadOnlyList<string> arguments, CliEnvironment environment, Interruption interruption)
@@ -17,7 +17,7 @@ internal static class CommandLine
         bool verbose = parse.GetResult(tree.Globals.Verbose) is { Implicit: false };
         try
         {
-            // --help asks for words even when the rest is incomplete; its action says so by clearing the errors.
+            // Actions such as --help set ClearsParseErrors and run even if the command line is incomplete.
             if (parse.Errors.Count > 0 && parse.Action is not { ClearsParseErrors: true })
             {
                 return UsageErrors.Report(parse, environment.Streams);
@@ -52,12 +52,12 @@ internal static class CommandLine
     {
         try
         {
-            // What was printed before the failure stays in order with what is said about it.
+            // Keep earlier output ahead of the error message.
             streams.Output.Flush();
         }
         catch (IOException)
         {
-            // The reader is gone or the disk is full; the failure itself still has to be said.
+            // Report the original failure even if the pipe is closed or the disk is full.
         }
 
         streams.Error.WriteLine($"goqueue: {failure.Message}");

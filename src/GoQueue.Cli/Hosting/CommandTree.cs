@@ -115,6 +115,6 @@ internal sealed class CommandTree
     /// <summary>Whether the values of this argument are names of topics.</summary>
     public bool NamesTopic(Symbol symbol) => topicNames.Contains(symbol);
 
-    /// <summary>What the reference and the help say besides the options.</summary>
+    /// <summary>Returns the notes and examples for a command's help and reference.</summary>
     public CommandText TextOf(Command command) => texts.GetValueOrDefault(command, CommandText.None);
 }

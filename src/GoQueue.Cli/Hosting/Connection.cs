@@ -6,7 +6,7 @@ namespace GoQueue.Cli.Hosting;
 /// <summary>Opens the client library for a session.</summary>
 internal static class Connection
 {
-    // A person waits: long enough for a node across the world, short enough to be told soon that none answers.
+    // Long enough for a distant node, and short enough for interactive use.
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);

@@ -63,14 +63,14 @@ internal sealed class GlobalOptions
         root.Options.Add(Verbose);
     }
 
-    /// <summary>Flag, then environment, then context, then default.</summary>
-    /// <exception cref="CommandFailure">A context that does not exist, an address that is none, a file that cannot be used.</exception>
+    /// <summary>Resolves settings in order of precedence: flag, environment, context, default.</summary>
+    /// <exception cref="CommandFailure">The context does not exist, or an address or file is invalid.</exception>
     public ResolvedDefaults Resolve(ParseResult parse, CliEnvironment environment)
     {
         CliContext? context = FindContext(parse, environment);
         string? named = parse.GetValue(Context);
 
-        // A context named on this command line is closer than a variable set some time ago.
+        // An explicit --context takes precedence over the environment.
         (string? text, string source) = (parse.GetValue(Server), named, environment.Variable("GOQUEUE_SERVER")) switch
         {
             ({ } flag, _, _) => (flag, "--server"),
@@ -88,16 +88,19 @@ internal sealed class GlobalOptions
             throw CommandFailure.Usage($"'{text}' ({source}) is not a valid address", $"use {ServerAddresses.Expected}");
         }
 
-        // A key goes to the cluster it was kept for, and to no other address.
+        // Send a context's key only to that context's cluster.
         CliContext? own = parse.GetValue(Server) is null && source != "GOQUEUE_SERVER" ? context : null;
         OutputFormat format = parse.GetValue(Output) ?? (context?.Output is { } output ? ParseFormat(output, context.Name) : OutputFormat.Table);
-        TlsFiles? kept = text is null || source.StartsWith("context", StringComparison.Ordinal) ? context?.Tls : null; // they are for the cluster they were kept for
+        // A context's TLS files apply only to its own cluster.
+        TlsFiles? kept = text is null || source.StartsWith("context", StringComparison.Ordinal) ? context?.Tls : null;
         TlsFiles? tls = Tls.Resolve(parse, environment.Variable, kept, isContextCloser: named is not null);
-        addresses = tls is null ? addresses : addresses.Encrypted(); // who names certificates means TLS, unless the address says http://
+        addresses = tls is null ? addresses : addresses.Encrypted(); // TLS files imply TLS unless the address says http://
         return new ResolvedDefaults(addresses, source, format, addresses.AreEncrypted ? tls : null, new Lazy<GoQueueCredential?>(() => FindCredential(parse.GetValue(KeyFile) ?? (named is null ? null : own?.KeyFile), own, environment)));
     }
 
-    /// <summary>Never from an argument, which everybody on the machine could read.</summary>
+    /// <summary>
+    /// Reads the credential from a file or the environment. Arguments are not supported, because other local users can read them.
+    /// </summary>
     private static GoQueueCredential? FindCredential(string? file, CliContext? context, CliEnvironment environment)
     {
         if (file is null && environment.Variable("GOQUEUE_API_KEY") is { Length: > 0 } key)
@@ -168,10 +171,10 @@ internal sealed class GlobalOptions
     };
 }
 
-/// <summary>What the global options come to.</summary>
+/// <summary>The resolved global options.</summary>
 /// <param name="Server">Nodes of one cluster.</param>
 /// <param name="Source">Where the addresses came from, for messages.</param>
 /// <param name="Format">How results are printed.</param>
 /// <param name="Tls">Certificates; null for none.</param>
-/// <param name="Credential">What proves who asks; null for nothing. Its file is read by commands that ask somebody.</param>
+/// <param name="Credential">The caller's credential, or null. Its file is read only by commands that contact a server.</param>
 internal sealed record ResolvedDefaults(ServerAddresses Server, string Source, OutputFormat Format, TlsFiles? Tls, Lazy<GoQueueCredential?> Credential);

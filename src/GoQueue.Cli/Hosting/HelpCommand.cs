@@ -3,7 +3,7 @@ using GoQueue.Cli.Failures;
 
 namespace GoQueue.Cli.Hosting;
 
-/// <summary><c>goqueue help topic create</c>, for those who type it so; the same as <c>goqueue topic create --help</c>.</summary>
+/// <summary><c>goqueue help topic create</c>: equivalent to <c>goqueue topic create --help</c>.</summary>
 internal static class HelpCommand
 {
     public static void AddTo(CommandTree tree)

@@ -4,8 +4,8 @@ using GoQueue.Cli.Failures;
 namespace GoQueue.Cli.Hosting;
 
 /// <summary>
-/// Ctrl-C, SIGTERM and SIGHUP. The first asks the command to end in good order (flush what was accepted, say what was done); the second ends
-/// the process at once, because waiting for a server that no longer answers must be escapable.
+/// Handles Ctrl-C, SIGTERM and SIGHUP. The first signal requests a graceful stop (flush accepted messages, report the result). The second
+/// exits immediately, so that the user can escape from an unresponsive server.
 /// </summary>
 internal sealed class Interruption : IDisposable
 {
@@ -18,7 +18,7 @@ internal sealed class Interruption : IDisposable
 
     public bool Happened => source.IsCancellationRequested;
 
-    /// <summary>What the second signal does; ends the process unless a command has something to end before.</summary>
+    /// <summary>The action for the second signal. The default exits the process; commands replace it if they must clean up first.</summary>
     public Action OnSecond { get; set; } = () => Environment.Exit((int)ExitCode.Interrupted);
 
     public static Interruption ListenToSignals()

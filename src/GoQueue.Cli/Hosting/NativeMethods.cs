@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace GoQueue.Cli.Hosting;
 
-/// <summary>The few calls of the C library that .NET has no equal for.</summary>
+/// <summary>C library functions that have no .NET equivalent.</summary>
 internal static partial class NativeMethods
 {
     public const int Interrupted = 4; // EINTR
@@ -24,10 +24,10 @@ internal static partial class NativeMethods
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     internal static partial int Kill(int process, int signal);
 
-    /// <summary>Blocks until nobody can read any more what is written to a pipe; false when the system does not say so.</summary>
+    /// <summary>Blocks until the pipe's read end is closed. Returns false if poll ends for another reason.</summary>
     internal static unsafe bool WaitForReaderGone(int descriptor)
     {
-        // Without wished-for events only an error or a hang-up ends the wait.
+        // With no requested events, only an error or a hang-up ends the wait.
         PollRequest request = new() { Descriptor = descriptor };
         int answered;
         do
@@ -39,7 +39,7 @@ internal static partial class NativeMethods
         return answered > 0 && (request.Happened & (PollError | PollHangUp)) != 0;
     }
 
-    /// <summary>Takes a signal's handler away: from here on it does what the system does with it, which for SIGTERM is to end the process.</summary>
+    /// <summary>Restores a signal's default action, which for SIGTERM terminates the process.</summary>
     internal static void ResetSignal(int signal) => _ = SetSignal(signal, 0);
 
     [LibraryImport(Library, EntryPoint = "signal", SetLastError = true)]

@@ -7,7 +7,7 @@ using GoQueue.Cli.Values;
 
 namespace GoQueue.Cli.Hosting;
 
-/// <summary>Options whose values people write with units or as words; a wrong one is refused with what was expected.</summary>
+/// <summary>Creates typed options. An invalid value produces an error that describes the expected format.</summary>
 internal static class OptionOf
 {
     private delegate bool TryParse<T>(string text, out T value);

@@ -3,7 +3,7 @@ using System.CommandLine.Invocation;
 
 namespace GoQueue.Cli.Hosting;
 
-/// <summary><c>goqueue --version</c>: the version on one line, whatever else is missing.</summary>
+/// <summary><c>goqueue --version</c>: prints the version, even if the rest of the command line is invalid.</summary>
 internal sealed class PrintVersion : SynchronousCommandLineAction
 {
     public override bool ClearsParseErrors => true;

@@ -1,15 +1,17 @@
 namespace GoQueue.Cli.Hosting;
 
-/// <summary>What to type to run this program again, for suggestions that are pasted: its name when the shell finds it, else its path.</summary>
+/// <summary>Determines how suggested commands invoke this program: by name if it is on the PATH, otherwise by path.</summary>
 internal static class ProgramName
 {
     private const string Usual = "goqueue";
 
     public static string Find(CliEnvironment environment) => Find(Environment.ProcessPath ?? Usual, Environment.CurrentDirectory, environment.Variable("PATH") ?? string.Empty);
 
-    /// <param name="program">The running program; under another name, as that of the runtime, it is taken for a tool that its users know how to start.</param>
-    /// <param name="folder">The current one.</param>
-    /// <param name="path">The folders in which the shell looks.</param>
+    /// <param name="program">
+    /// The running executable. If it is not named goqueue (for example, the dotnet host), the default name is used.
+    /// </param>
+    /// <param name="folder">The current directory.</param>
+    /// <param name="path">The value of PATH.</param>
     internal static string Find(string program, string folder, string path)
     {
         if (Path.GetFileNameWithoutExtension(program) != Usual

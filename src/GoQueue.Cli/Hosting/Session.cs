@@ -8,7 +8,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Cli.Hosting;
 
-/// <summary>One run of one command: what was asked for and where the answer goes.</summary>
+/// <summary>One invocation of a command: its arguments, settings and output.</summary>
 internal sealed class Session(ParseResult parse, GlobalOptions globals, CliEnvironment environment, Interruption interruption)
 {
     private ResolvedDefaults? defaults;
@@ -36,7 +36,7 @@ internal sealed class Session(ParseResult parse, GlobalOptions globals, CliEnvir
     /// <summary>Where the addresses came from, for messages.</summary>
     public string ServerSource => Defaults.Source;
 
-    /// <summary>What proves who asks; null without.</summary>
+    /// <summary>The caller's credential, or null.</summary>
     public GoQueueCredential? Credential => Defaults.Credential.Value;
 
     /// <summary>The file as given by --key-file; null without.</summary>
@@ -82,12 +82,12 @@ internal sealed class Session(ParseResult parse, GlobalOptions globals, CliEnvir
 
     public T Get<T>(Argument<T> argument) => parse.GetRequiredValue(argument);
 
-    /// <summary>Null when it may be left out and was.</summary>
+    /// <summary>Returns the value of an optional argument, or null if it was omitted.</summary>
     public string? Find(Argument<string?> argument) => parse.GetValue(argument);
 
     public bool IsGiven(Option option) => parse.GetResult(option) is { Implicit: false };
 
-    /// <summary>Refuses two options that do not go together.</summary>
+    /// <summary>Throws a usage error if both options are given.</summary>
     public void Exclusive(Option first, Option second)
     {
         if (IsGiven(first) && IsGiven(second))
@@ -96,7 +96,7 @@ internal sealed class Session(ParseResult parse, GlobalOptions globals, CliEnvir
         }
     }
 
-    /// <summary>For a topic or group that does not exist: the one that was probably meant.</summary>
+    /// <summary>Suggests the closest existing name for an unknown topic or group.</summary>
     private async Task<string?> NearestNameAsync(GoQueueClient client, ErrorCode code)
     {
         try
@@ -112,7 +112,7 @@ internal sealed class Session(ParseResult parse, GlobalOptions globals, CliEnvir
         }
         catch (Exception e) when (e is GoQueueException or OperationCanceledException)
         {
-            return null; // The failure itself says enough.
+            return null; // The suggestion is optional.
         }
     }
 }

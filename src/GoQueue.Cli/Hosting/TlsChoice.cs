@@ -3,7 +3,7 @@ using GoQueue.Client;
 
 namespace GoQueue.Cli.Hosting;
 
-/// <summary>The options that name certificates, and what they come to: flag, then environment, then context.</summary>
+/// <summary>Declares the TLS options and resolves them in order of precedence: flag, environment, context.</summary>
 internal sealed class TlsChoice
 {
     private readonly Option<string?> authority = File(
@@ -26,11 +26,11 @@ internal sealed class TlsChoice
         root.Options.Add(password);
     }
 
-    /// <summary>As given on this command line, with whole paths; null when nothing is.</summary>
+    /// <summary>Returns the files given on the command line as absolute paths, or null if there are none.</summary>
     public TlsFiles? Given(ParseResult parse) => Files(parse.GetValue(authority), parse.GetValue(certificate), parse.GetValue(key), parse.GetValue(password));
 
-    /// <summary>A certificate comes with its key and password from one place, so that they belong together.</summary>
-    /// <param name="isContextCloser">The context was named on this command line, and so comes before variables set some time ago.</param>
+    /// <summary>Resolves the TLS files. The certificate, key and password always come from the same source.</summary>
+    /// <param name="isContextCloser">Whether the context was named on the command line and therefore overrides the environment.</param>
     public TlsFiles? Resolve(ParseResult parse, Func<string, string?> variable, TlsFiles? context, bool isContextCloser)
     {
         TlsFiles? environment = Files(Of("CA"), Of("CERT"), Of("KEY"), Of("PASSWORD_FILE"));

@@ -7,7 +7,8 @@ using GoQueue.Core;
 namespace GoQueue.Cli.Import;
 
 /// <summary>
-/// How far an import is, in a topic beside the copies: each of its transactions writes there what it copied, so that both are there or neither. Whoever goes on reads it, and nothing is copied twice or left out.
+/// Stores import progress in a topic. Each transaction commits the copied messages and the progress atomically, so a resumed import neither
+/// duplicates nor skips messages.
 /// </summary>
 /// <param name="source">Names the cluster that is copied.</param>
 internal sealed class CopyJournal(GoQueueClient client, string source)
@@ -20,7 +21,7 @@ internal sealed class CopyJournal(GoQueueClient client, string source)
     private readonly Dictionary<(string Topic, int Partition), CopyTrail> trails = [];
     private long entries;
 
-    /// <summary>Of one partition; empty for one that was never copied.</summary>
+    /// <summary>The offset mapping of a partition; empty if nothing has been copied.</summary>
     public CopyTrail this[string topic, int partition]
     {
         get
@@ -42,17 +43,17 @@ internal sealed class CopyJournal(GoQueueClient client, string source)
         }
         catch (GoQueueException there) when (there.Code == ErrorCode.TopicAlreadyExists)
         {
-            // of an earlier import
+            // An earlier import created the topic.
         }
     }
 
-    /// <summary>Reads everything anew. The transaction of whoever wrote before must have ended.</summary>
+    /// <summary>Reloads the journal. The previous writer's transaction must have ended.</summary>
     public async Task LoadAsync(CancellationToken cancel)
     {
         trails.Clear();
         while (await client.Admin.GetOffsetsAsync(Topic, 0, null, cancel) is { } range && range.LastStable < range.HighWatermark)
         {
-            await Task.Delay(Pause, cancel); // it was decided, and is being written down
+            await Task.Delay(Pause, cancel); // the transaction is decided, but its marker is not written yet
         }
 
         entries = await client.Admin.CountMessagesAsync(Topic, 0, cancel);
@@ -63,8 +64,8 @@ internal sealed class CopyJournal(GoQueueClient client, string source)
         }
     }
 
-    /// <summary>Refuses to go on when another import of the same cluster has written since.</summary>
-    /// <exception cref="CommandFailure">It has.</exception>
+    /// <summary>Checks that no other import has written to the journal since it was loaded.</summary>
+    /// <exception cref="CommandFailure">Another import has written to the journal.</exception>
     public async Task CheckAloneAsync(CancellationToken cancel)
     {
         if (await client.Admin.CountMessagesAsync(Topic, 0, cancel) != entries)
@@ -85,7 +86,7 @@ internal sealed class CopyJournal(GoQueueClient client, string source)
             json.WriteString("topic", topic);
             json.WriteNumber("partition", partition);
             json.WriteNumber("next", next);
-            json.WriteStartArray("runs"); // offset in the original, offset here, how many
+            json.WriteStartArray("runs"); // source offset, target offset, count
             foreach (CopyRun run in runs)
             {
                 json.WriteStartArray();
@@ -102,7 +103,7 @@ internal sealed class CopyJournal(GoQueueClient client, string source)
         return ProducerMessage.OfBytes(System.Text.Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{source}/{topic}/{partition}")), body.ToArray()) with { Partition = 0 };
     }
 
-    /// <summary>What was written is committed.</summary>
+    /// <summary>Applies the entries of a committed transaction to the in-memory state.</summary>
     public void Committed(IReadOnlyCollection<(string Topic, int Partition, IReadOnlyList<CopyRun> Runs, long Next)> copied)
     {
         entries += copied.Count;

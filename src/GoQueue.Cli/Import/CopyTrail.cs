@@ -1,11 +1,11 @@
 namespace GoQueue.Cli.Import;
 
-/// <summary>Messages that stand one behind the other, in the original and in the copy.</summary>
-/// <param name="Source">Offset of the first in the original.</param>
-/// <param name="Target">Offset of the first in the copy.</param>
+/// <summary>A range of messages whose offsets are consecutive in both the source and the target.</summary>
+/// <param name="Source">The first source offset.</param>
+/// <param name="Target">The first target offset.</param>
 internal readonly record struct CopyRun(long Source, long Target, long Count);
 
-/// <summary>Which offset of the copy belongs to which one of the original, for one partition.</summary>
+/// <summary>Maps source offsets to target offsets for one partition.</summary>
 internal sealed class CopyTrail
 {
     private readonly List<CopyRun> runs = [];
@@ -32,7 +32,7 @@ internal sealed class CopyTrail
         Next = Math.Max(Next, next);
     }
 
-    /// <summary>Where a reader goes on in the copy that would read this offset of the original next: at the copy of the first message that is there or behind.</summary>
+    /// <summary>Returns the target offset of the first copied message at or after a source offset.</summary>
     public long PlaceOf(long source)
     {
         int low = 0;
@@ -47,7 +47,7 @@ internal sealed class CopyTrail
             : 0;
     }
 
-    /// <summary>The runs of what was copied one after the other.</summary>
+    /// <summary>Merges offset pairs into consecutive ranges.</summary>
     public static List<CopyRun> RunsOf(IEnumerable<(long Source, long Target)> copied)
     {
         List<CopyRun> runs = [];

@@ -9,7 +9,7 @@ using ErrorCode = GoQueue.Core.ErrorCode;
 
 namespace GoQueue.Cli.Import;
 
-/// <summary>One import from its topics to its groups.</summary>
+/// <summary>Runs an import: first the topics, then the groups' offsets.</summary>
 internal sealed class Import(Session session, GoQueueClient client, KafkaSource source, string sourceName, IReadOnlyList<(string Name, int Partitions)> topics, IReadOnlyList<string> groups)
 {
     private readonly KafkaMirror mirror = new(client, source, sourceName, session.Notices.Say);
@@ -34,7 +34,7 @@ internal sealed class Import(Session session, GoQueueClient client, KafkaSource 
         }
         catch (OperationCanceledException) when (session.Cancel.IsCancellationRequested)
         {
-            // what is committed is copied, and the next run goes on there
+            // The next run resumes after the last committed transaction.
         }
 
         await MoveGroupsAsync();
@@ -77,7 +77,7 @@ internal sealed class Import(Session session, GoQueueClient client, KafkaSource 
         }
     }
 
-    /// <summary>A group that has members here goes its own way already.</summary>
+    /// <summary>Copies committed offsets. Groups that already have members in the target cluster are left unchanged.</summary>
     private async Task MoveGroupsAsync()
     {
         if (groups.Count == 0)

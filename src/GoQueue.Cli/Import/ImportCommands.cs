@@ -10,7 +10,7 @@ using GoQueue.Client;
 
 namespace GoQueue.Cli.Import;
 
-/// <summary><c>goqueue import kafka</c>: topics and groups of a Kafka cluster, to move from it.</summary>
+/// <summary><c>goqueue import kafka</c>: migrates topics and groups from a Kafka cluster.</summary>
 internal static class ImportCommands
 {
     private const string Everything = "*";

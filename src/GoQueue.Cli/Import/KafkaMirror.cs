@@ -8,7 +8,8 @@ using Source = Confluent.Kafka.ConsumeResult<byte[], byte[]>;
 namespace GoQueue.Cli.Import;
 
 /// <summary>
-/// Copies messages in transactions that also write down how far they came. Whatever fails, the next one begins with what is committed; a second import of the same cluster ends the transaction of the first.
+/// Copies messages in transactions that also record progress. After a failure, copying resumes from the last commit. A second import of the
+/// same cluster fences the first one's transaction.
 /// </summary>
 internal sealed class KafkaMirror(GoQueueClient client, KafkaSource source, string sourceName, Action<string> say)
 {
@@ -28,8 +29,10 @@ internal sealed class KafkaMirror(GoQueueClient client, KafkaSource source, stri
     /// <summary>Messages copied by this run.</summary>
     public long Copied { get; private set; }
 
-    /// <summary>Until everything that was there is copied, or with <paramref name="follows"/> until it is stopped; then what is under way is finished.</summary>
-    /// <param name="idle">Called now and then, while nothing is under way.</param>
+    /// <summary>
+    /// Copies all existing messages or, with <paramref name="follows"/>, runs until stopped. The current transaction finishes first.
+    /// </summary>
+    /// <param name="idle">Called periodically between transactions.</param>
     public async Task RunAsync(IReadOnlyList<(string Name, int Partitions)> topics, bool follows, Func<Task> idle, CancellationToken stop)
     {
         await Journal.CreateAsync(stop);
@@ -59,7 +62,7 @@ internal sealed class KafkaMirror(GoQueueClient client, KafkaSource source, stri
 
     private async Task CopyAsync(TopicPartition[] partitions, bool follows, Func<Task> idle, CancellationToken stop)
     {
-        await (await client.Transactions.BeginAsync(Id, TransactionTimeout, stop)).DisposeAsync(); // whoever wrote before has ended now
+        await (await client.Transactions.BeginAsync(Id, TransactionTimeout, stop)).DisposeAsync(); // fences the previous writer
         await Journal.LoadAsync(stop);
         using IConsumer<byte[], byte[]> consumer = source.Open(partitions.Select(one => new TopicPartitionOffset(one, Journal[one.Topic, one.Partition.Value].Next is > 0 and var next ? next : Offset.Beginning)));
         while (!stop.IsCancellationRequested && (follows || unfinished.Count > 0))
@@ -106,7 +109,7 @@ internal sealed class KafkaMirror(GoQueueClient client, KafkaSource source, stri
         return messages;
     }
 
-    /// <summary>Not stopped half way: it takes a moment, and is whole then.</summary>
+    /// <summary>Writes one transaction. It is short, so it runs to completion without cancellation.</summary>
     private async Task WriteAsync(List<Source> messages)
     {
         await using GoQueueTransaction transaction = await client.Transactions.BeginAsync(Id, TransactionTimeout);

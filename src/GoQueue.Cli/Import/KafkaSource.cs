@@ -17,7 +17,7 @@ internal sealed class KafkaSource : IDisposable
     private readonly Action<string> log;
     private readonly IAdminClient admin;
 
-    /// <param name="settings">Of librdkafka: how to log in, and the like.</param>
+    /// <param name="settings">librdkafka settings, such as authentication.</param>
     /// <exception cref="CommandFailure">One of the settings is not known.</exception>
     public KafkaSource(string servers, IReadOnlyDictionary<string, string> settings, Action<string> log)
     {
@@ -62,10 +62,10 @@ internal sealed class KafkaSource : IDisposable
         return settings;
     }
 
-    /// <summary>Whether one of the patterns, in which * stands for anything, means the name.</summary>
+    /// <summary>Returns whether the name matches any pattern; * is a wildcard.</summary>
     public static bool IsMeant(string name, IReadOnlyList<string> patterns) => patterns.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false));
 
-    /// <summary>Names the cluster; its address when it does not say.</summary>
+    /// <summary>Returns the cluster ID, or the bootstrap address if the cluster reports none.</summary>
     public async Task<string> IdentifyAsync()
     {
         try
@@ -78,16 +78,16 @@ internal sealed class KafkaSource : IDisposable
         }
     }
 
-    /// <summary>Topics that are meant, with the number of their partitions; none that Kafka keeps for itself.</summary>
+    /// <summary>Returns the matching topics and their partition counts, excluding internal topics.</summary>
     public IReadOnlyList<(string Name, int Partitions)> Topics(IReadOnlyList<string> patterns) =>
         [.. admin.GetMetadata(Patience).Topics
             .Where(topic => topic.Error.Code == ErrorCode.NoError && !topic.Topic.StartsWith("__", StringComparison.Ordinal) && topic.Topic != CopyJournal.Topic && IsMeant(topic.Topic, patterns))
             .Select(static topic => (topic.Topic, topic.Partitions.Count)).OrderBy(static topic => topic.Topic, StringComparer.Ordinal)];
 
-    /// <summary>What a topic has there, as far as there is the same here; nothing when the cluster does not say.</summary>
+    /// <summary>Returns the source topic's settings that have a GoQueue equivalent, if the cluster reports them.</summary>
     public async Task<TopicConfiguration> SettingsOfAsync(string topic)
     {
-        TopicConfiguration same = new() { Partitioner = TopicPartitioner.Murmur2 }; // keys go on where they are, for Java clients
+        TopicConfiguration same = new() { Partitioner = TopicPartitioner.Murmur2 }; // keeps the key-to-partition mapping of Java clients
         try
         {
             DescribeConfigsResult found = (await admin.DescribeConfigsAsync([new ConfigResource { Type = ResourceType.Topic, Name = topic }], new DescribeConfigsOptions { RequestTimeout = Patience }))[0];
@@ -108,7 +108,7 @@ internal sealed class KafkaSource : IDisposable
         }
     }
 
-    /// <summary>Reads committed messages of these partitions from these offsets on, and says when it has come to an end.</summary>
+    /// <summary>Opens a read-committed consumer at the given offsets, with partition EOF events enabled.</summary>
     public IConsumer<byte[], byte[]> Open(IEnumerable<TopicPartitionOffset> positions)
     {
         ConsumerConfig reading = new(config.ToDictionary(static setting => setting.Key, static setting => setting.Value))
@@ -116,7 +116,7 @@ internal sealed class KafkaSource : IDisposable
             GroupId = "goqueue-import", // it commits nothing
             EnableAutoCommit = false,
             EnablePartitionEof = true,
-            AutoOffsetReset = AutoOffsetReset.Earliest, // what the cluster has deleted meanwhile
+            AutoOffsetReset = AutoOffsetReset.Earliest, // skips messages that the source has since deleted
             IsolationLevel = IsolationLevel.ReadCommitted,
         };
         IConsumer<byte[], byte[]> consumer = new ConsumerBuilder<byte[], byte[]>(reading).SetLogHandler((_, line) => log(line.Message)).Build();
@@ -124,7 +124,7 @@ internal sealed class KafkaSource : IDisposable
         return consumer;
     }
 
-    /// <summary>Where groups go on in these topics.</summary>
+    /// <summary>Returns the groups' committed offsets in the given topics.</summary>
     /// <param name="patterns">Names, or patterns when the cluster lists its groups.</param>
     public async Task<IReadOnlyDictionary<string, IReadOnlyList<TopicPartitionOffset>>> GroupsAsync(IReadOnlyList<string> patterns, IReadOnlyList<(string Name, int Partitions)> topics)
     {

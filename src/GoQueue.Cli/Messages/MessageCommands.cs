@@ -13,7 +13,7 @@ using Google.Protobuf;
 
 namespace GoQueue.Cli.Messages;
 
-/// <summary><c>goqueue message</c>: single messages, found on the server and read without taking them.</summary>
+/// <summary><c>goqueue message</c>: finds and reads individual messages without consuming them.</summary>
 internal static class MessageCommands
 {
     private const int LargestPage = 500;

@@ -30,7 +30,7 @@ internal sealed class MessageFormat
         this.parts = parts;
     }
 
-    /// <summary>Whether it writes headers; else they need not be read.</summary>
+    /// <summary>Whether the format needs the message headers.</summary>
     public bool HasHeaders => parts.Any(part => part.Letter == 'h');
 
     /// <summary>Compiles a format; <paramref name="error"/> says what is wrong and where.</summary>

@@ -5,7 +5,7 @@ using PriorityLane = GoQueue.Core.Records.PriorityLane;
 
 namespace GoQueue.Cli.Messages;
 
-/// <summary>One consumed message as the printers see it: it may be views of the reader's bytes, valid until its next step.</summary>
+/// <summary>A message to print. Its spans may refer to the reader's buffer and are valid only until the reader advances.</summary>
 internal readonly ref struct PrintedMessage
 {
     public required string Topic { get; init; }
@@ -59,7 +59,7 @@ internal readonly ref struct PrintedMessage
         Priority = (PriorityLane)message.Priority,
     };
 
-    /// <summary>What a schedule publishes, which has no offset and no time yet.</summary>
+    /// <summary>Converts a schedule's message template, which has no offset or publish time yet.</summary>
     public static PrintedMessage Of(ScheduleDescription schedule) => new()
     {
         Topic = schedule.Topic,
@@ -70,7 +70,8 @@ internal readonly ref struct PrintedMessage
         KeyIsNull = schedule.Message?.Key is null,
         Value = schedule.Message?.Value is { } value ? value.Span : default,
         ValueIsNull = schedule.Message?.Value is null,
-        Headers = [.. (schedule.Message?.Headers.ToArray() ?? []).Where(static header => header.Key != DelayHeaders.Schedule)], // each run gets it
+        // added on each occurrence
+        Headers = [.. (schedule.Message?.Headers.ToArray() ?? []).Where(static header => header.Key != DelayHeaders.Schedule)],
         Priority = schedule.Message?.Priority ?? PriorityLane.Normal,
     };
 

@@ -17,7 +17,7 @@ internal sealed class CommandStreams : IDisposable
 
     public required TextWriter Error { get; init; }
 
-    /// <summary>The file descriptor under <see cref="Output"/>; null when it is none of this process.</summary>
+    /// <summary>The file descriptor of <see cref="Output"/>, or null if it has none.</summary>
     public int? OutputDescriptor { get; init; }
 
     public required bool InputIsTerminal { get; init; }

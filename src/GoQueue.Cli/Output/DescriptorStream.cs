@@ -4,9 +4,8 @@ using GoQueue.Cli.Hosting;
 namespace GoQueue.Cli.Output;
 
 /// <summary>
-/// Writes to a file descriptor as a shell tool does. The console stream of .NET hides a closed pipe, which would let
-/// <c>consume --follow | head</c> run for ever; a FileStream would write at its own position and so overwrite what standard error put into
-/// the same file.
+/// Writes directly to a file descriptor. The .NET console stream hides a closed pipe, so <c>consume --follow | head</c> would never exit. A
+/// FileStream tracks its own position, so it would overwrite what standard error writes to the same file.
 /// </summary>
 /// <remarks>A closed pipe is a <see cref="BrokenPipeException"/>; any other failure an <see cref="IOException"/>.</remarks>
 internal sealed class DescriptorStream(int descriptor) : Stream
@@ -64,7 +63,7 @@ internal sealed class DescriptorStream(int descriptor) : Stream
 
     public override void Flush()
     {
-        // Nothing is held back here.
+        // This stream is unbuffered.
     }
 
     public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();

@@ -5,7 +5,7 @@ using Spectre.Console;
 
 namespace GoQueue.Cli.Output;
 
-/// <summary>Shows on standard error how far long work is, when that is a terminal and the work takes long enough to wonder.</summary>
+/// <summary>Shows the progress of long-running work on standard error, if that is a terminal.</summary>
 internal static class ProgressDisplay
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
@@ -13,15 +13,15 @@ internal static class ProgressDisplay
     private static readonly TimeSpan Refresh = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Runs the work, with a bar (or, without a total, a count) beside it.</summary>
-    /// <param name="session">Whose standard error is drawn on.</param>
+    /// <param name="session">The session whose standard error shows the progress.</param>
     /// <param name="what">What is counted.</param>
     /// <param name="total">How many there will be; null when unknown.</param>
-    /// <param name="quiet">Never draw: someone types into the same terminal.</param>
-    /// <param name="done">How many so far; asked from another thread.</param>
+    /// <param name="quiet">Suppresses the display, for when the user types into the same terminal.</param>
+    /// <param name="done">Returns the count so far. Called from another thread.</param>
     /// <param name="work">The work.</param>
     public static async Task RunAsync(Session session, string what, long? total, bool quiet, Func<long> done, Func<Task> work)
     {
-        // On the pool: work that never waits would otherwise be done before anything could be drawn.
+        // Use the thread pool, because synchronous work would otherwise block the display.
         Task working = Task.Run(work);
         if (quiet || !session.Streams.ErrorIsTerminal || await Task.WhenAny(working, Task.Delay(Patience)) == working)
         {

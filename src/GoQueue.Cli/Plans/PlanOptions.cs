@@ -7,7 +7,7 @@ using GoQueue.Contracts.V1;
 
 namespace GoQueue.Cli.Plans;
 
-/// <summary><c>--dry-run</c> and <c>--plan</c>: every command has them whose act can be shown before it is done.</summary>
+/// <summary>The <c>--dry-run</c> and <c>--plan</c> options of commands whose changes can be previewed.</summary>
 internal sealed class PlanOptions
 {
     private readonly Option<bool> dryRun = OptionOf.Flag("--dry-run", "Show the planned changes and the plan ID without applying them.");
@@ -48,7 +48,7 @@ internal sealed class PlanOptions
             return Task.CompletedTask;
         });
 
-    /// <summary>The request as the options say.</summary>
+    /// <summary>Applies the options to a request.</summary>
     public T Ask<T>(Session session, T request)
         where T : IPlannedRequest
     {
@@ -58,14 +58,14 @@ internal sealed class PlanOptions
         return request;
     }
 
-    /// <summary>For what a topic has a version for.</summary>
+    /// <summary>Rejects combining these options with another one, such as a topic's expected version.</summary>
     public void Exclude(Session session, Option other)
     {
         session.Exclusive(dryRun, other);
         session.Exclusive(plan, other);
     }
 
-    /// <summary>Prints what a dry run has found. False when the act is done.</summary>
+    /// <summary>Prints the plan of a dry run. Returns false if the operation was applied instead.</summary>
     public static bool Show(Session session, IPlannedResponse answer)
     {
         if (answer.Plan is not { } found)

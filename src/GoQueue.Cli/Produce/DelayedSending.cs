@@ -9,17 +9,17 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Cli.Produce;
 
-/// <summary><c>goqueue produce --delay</c> and <c>--deliver-at</c>: messages that the server keeps until their time.</summary>
+/// <summary><c>goqueue produce --delay</c> and <c>--deliver-at</c>: publishes delayed messages.</summary>
 internal sealed class DelayedSending(Session session, GoQueueClient client, string topic, DateTimeOffset? at, TimeSpan after, string? scheduleKey)
 {
-    /// <summary>In one request.</summary>
+    /// <summary>The maximum number of messages per request.</summary>
     private const int MaxMessages = 500;
     private const int MaxBytes = 512 << 10;
 
-    /// <param name="template">What all messages have.</param>
-    /// <param name="priority">Of those that say none.</param>
-    /// <param name="withId">Gives a message, by its number, the id that it is to have.</param>
-    /// <param name="messages">In their order.</param>
+    /// <param name="template">The properties shared by all messages.</param>
+    /// <param name="priority">Overrides the priority of every message, unless null.</param>
+    /// <param name="withId">Assigns a message ID based on the message's number.</param>
+    /// <param name="messages">The messages, in order.</param>
     public async Task<ExitCode> RunAsync(ProducerMessage template, PriorityLane? priority, Func<ProducerMessage, long, ProducerMessage> withId, IAsyncEnumerable<OutgoingMessage> messages)
     {
         List<ProducerMessage> next = [];

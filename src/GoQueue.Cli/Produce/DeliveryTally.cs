@@ -3,7 +3,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Cli.Produce;
 
-/// <summary>Counts what became of the messages. Fed from the client's receive loops, read by the command.</summary>
+/// <summary>Counts delivery outcomes. Updated by the client's receive loops and read by the command.</summary>
 internal sealed class DeliveryTally
 {
     private readonly Lock gate = new();
@@ -13,12 +13,12 @@ internal sealed class DeliveryTally
     private long failed;
     private long duplicates;
 
-    /// <summary>Messages the broker answered for as asked (with acks none: that were handed over).</summary>
+    /// <summary>The number of acknowledged messages or, with acks none, of sent messages.</summary>
     public long Acknowledged => Interlocked.Read(ref acknowledged);
 
     public long Failed => Interlocked.Read(ref failed);
 
-    /// <summary>Acknowledged ones that were there already, as their ids say.</summary>
+    /// <summary>The number of acknowledged messages that the broker deduplicated by message ID.</summary>
     public long Duplicates => Interlocked.Read(ref duplicates);
 
     /// <summary>The first failure; it explains the rest best.</summary>
@@ -35,7 +35,7 @@ internal sealed class DeliveryTally
         }
     }
 
-    /// <summary>Where they are.</summary>
+    /// <summary>The counts and offsets per partition.</summary>
     public IReadOnlyList<PartitionTally> Partitions
     {
         get
@@ -79,15 +79,15 @@ internal sealed class DeliveryTally
     }
 }
 
-/// <summary>What a partition has of the messages that were sent.</summary>
+/// <summary>The delivery outcomes of one partition.</summary>
 internal record struct PartitionTally(int Partition)
 {
-    /// <summary>Acknowledged ones.</summary>
+    /// <summary>The number of acknowledged messages.</summary>
     public long Count { get; set; }
 
     public OffsetSpan New { get; set; } = OffsetSpan.Unknown;
 
-    /// <summary>Those that were there already.</summary>
+    /// <summary>The offsets of deduplicated messages.</summary>
     public OffsetSpan Repeated { get; set; } = OffsetSpan.Unknown;
 }
 

@@ -3,13 +3,13 @@ namespace GoQueue.Cli.Produce;
 /// <summary>How the input of <c>produce</c> is divided into messages.</summary>
 internal enum InputForm
 {
-    /// <summary>A message a line.</summary>
+    /// <summary>One message per line.</summary>
     Lines,
 
-    /// <summary>A message a line, as JSON with its key, headers and time.</summary>
+    /// <summary>One JSON message per line, with key, headers and timestamp.</summary>
     Json,
 
-    /// <summary>A message a row, below a row of names.</summary>
+    /// <summary>One message per row, after a header row.</summary>
     Csv,
 
     /// <summary>A table whose cells are separated by tabs.</summary>

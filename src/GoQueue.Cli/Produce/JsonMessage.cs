@@ -8,16 +8,16 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Cli.Produce;
 
-/// <summary>Reads a message from the JSON that <see cref="MessageJson"/> writes, without loss, and from what people write like it.</summary>
+/// <summary>Parses the JSON that <see cref="MessageJson"/> writes, losslessly, and similar hand-written input.</summary>
 internal static class JsonMessage
 {
-    // What a printed message says of its place; a message that is sent gets another one.
+    // Ignored fields: they describe where the printed message was stored.
     private static readonly string[] Places = ["topic", "partition", "offset", "deadLetter"];
 
     /// <summary>The message that a document describes.</summary>
-    /// <param name="origin">Where it stands; made text of only when that is said.</param>
+    /// <param name="origin">The input location, formatted only for errors.</param>
     /// <param name="now">What a time like <c>-1h</c> counts from.</param>
-    /// <exception cref="CommandFailure">It is none.</exception>
+    /// <exception cref="CommandFailure">The document is not a valid message.</exception>
     public static OutgoingMessage Read<TOrigin>(JsonElement document, TOrigin origin, DateTimeOffset now)
     {
         try

@@ -6,13 +6,13 @@ namespace GoQueue.Cli.Produce;
 /// <summary>Where keys come from: one for all messages, or the part of each message before a separator.</summary>
 internal sealed class KeySplitter
 {
-    // Not byte[]: a null array would become an empty key on its way into a ReadOnlyMemory.
+    // Not byte[]: converting a null array to ReadOnlyMemory yields an empty key.
     private readonly ReadOnlyMemory<byte>? key;
     private readonly byte[]? separator;
     private readonly bool tombstone;
 
     /// <param name="key">The key of every message; null: none, or cut off by <paramref name="separator"/>.</param>
-    /// <param name="separator">What stands between key and value; <c>\t</c> is a tab.</param>
+    /// <param name="separator">The separator between key and value; <c>\t</c> is a tab.</param>
     /// <param name="tombstone">Send no value, only the key.</param>
     public KeySplitter(string? key, string? separator, bool tombstone)
     {
@@ -21,11 +21,13 @@ internal sealed class KeySplitter
         this.tombstone = tombstone;
     }
 
-    /// <summary>Whether a line is left out: where lines have keys, a blank one is no message but what people and spreadsheets leave between rows and at the end.</summary>
+    /// <summary>
+    /// Returns whether to skip a line. With a key separator, blank lines are skipped, because editors and spreadsheets often add them.
+    /// </summary>
     public bool LeavesOut(ReadOnlySpan<byte> line) => separator is not null && line.Trim(" \t"u8).IsEmpty;
 
     /// <param name="text">Key and value, or the value alone.</param>
-    /// <param name="origin">Where it stands; made text of only when that is said.</param>
+    /// <param name="origin">The input location, formatted only for errors.</param>
     /// <exception cref="CommandFailure">The separator is not in the text.</exception>
     public OutgoingMessage Split<TOrigin>(ReadOnlyMemory<byte> text, TOrigin origin)
     {

@@ -8,7 +8,7 @@ namespace GoQueue.Cli.Produce;
 /// <summary>Where the messages of <c>produce</c> come from. Each message is valid until the next is asked for.</summary>
 internal abstract class MessageSource
 {
-    /// <summary>How many there will be; null when only the end will tell.</summary>
+    /// <summary>The number of messages, or null if it is not known in advance.</summary>
     public virtual long? Total => null;
 
     /// <summary>Whether all of it can be read a second time, and so be checked before anything is sent.</summary>
@@ -22,10 +22,10 @@ internal abstract class MessageSource
     /// <summary><c>message 1</c>, <c>message 2</c>, ...</summary>
     public static MessageSource Generated(long count, KeySplitter keys) => new Numbers(count, keys);
 
-    /// <summary>Each file whole.</summary>
+    /// <summary>One message per file.</summary>
     public static MessageSource WholeFiles(InputFiles files, KeySplitter keys) => new Files(files, keys);
 
-    /// <summary>Every line.</summary>
+    /// <summary>One message per line.</summary>
     public static MessageSource Lines(InputFiles files, KeySplitter keys) => new LinesOfFiles(files, keys);
 
     private sealed class Texts(byte[][] texts, long count, KeySplitter keys) : MessageSource

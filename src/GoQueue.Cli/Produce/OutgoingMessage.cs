@@ -8,20 +8,20 @@ namespace GoQueue.Cli.Produce;
 /// <param name="Value">Null: a tombstone.</param>
 internal readonly record struct OutgoingMessage(ReadOnlyMemory<byte>? Key, ReadOnlyMemory<byte>? Value)
 {
-    /// <summary>Its own headers, before those of every message.</summary>
+    /// <summary>The message's own headers, which precede the template's headers.</summary>
     public IReadOnlyList<RecordHeader>? Headers { get; init; }
 
     /// <summary>Null: the time of sending.</summary>
     public DateTimeOffset? Timestamp { get; init; }
 
-    /// <summary>Null: that of every message.</summary>
+    /// <summary>The priority; null uses the default.</summary>
     public PriorityLane? Priority { get; init; }
 
-    /// <summary>By which a repeat is recognised; null: that of the template.</summary>
+    /// <summary>The deduplication ID; null uses the template's ID.</summary>
     public string? MessageId { get; init; }
 
-    /// <param name="template">What every message has.</param>
-    /// <param name="priority">The lane for all, whatever this one says; null for none.</param>
+    /// <param name="template">The properties shared by all messages.</param>
+    /// <param name="priority">Overrides the message's priority, unless null.</param>
     public ProducerMessage Onto(ProducerMessage template, PriorityLane? priority) => template with
     {
         Key = Key,

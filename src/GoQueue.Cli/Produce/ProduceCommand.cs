@@ -65,11 +65,11 @@ internal sealed class ProduceCommand
         MessageSource source = options.Source(session);
         ProducerMessage template = options.Template(session);
 
-        // The producer would wait a minute for a server or topic that may yet come; whoever types wants to be told now.
+        // Fail fast: the producer itself would wait a minute for a missing server or topic.
         await client.Admin.DescribeTopicAsync(session.Get(topic), session.Cancel);
         if (source.IsRepeatable)
         {
-            // A mistake in the last line of a file must not leave the lines before it sent, and sent again when it is corrected.
+            // Validate all input first. Otherwise a rerun after an error in a late line would duplicate the earlier lines.
             await foreach (OutgoingMessage _ in source.ReadAsync(session.Cancel))
             {
             }
@@ -102,7 +102,7 @@ internal sealed class ProduceCommand
                 failure = e;
             }
 
-            // Also after Ctrl-C: what was accepted is sent and answered for. A second Ctrl-C ends the process.
+            // Flush accepted messages even after Ctrl-C. A second Ctrl-C exits the process.
             await producer.FlushAsync(CancellationToken.None);
         }
 
@@ -140,7 +140,7 @@ internal sealed class ProduceCommand
         }
     }
 
-    /// <param name="ids">What ids begin with, or that of a single message; null for none. One that has its own keeps it.</param>
+    /// <param name="ids">The ID prefix, or the whole ID for a single message; null for none. An existing message ID is kept.</param>
     private static ProducerMessage WithId(in ProducerMessage message, string? ids, long number, bool isSingle) =>
         ids is null || message.MessageId is not null ? message : message with { MessageId = isSingle ? ids : string.Create(CultureInfo.InvariantCulture, $"{ids}/{number}") };
 
@@ -185,7 +185,7 @@ internal sealed class ProduceCommand
         throw partly ? new CommandFailure(ExitCode.PartlyDone, translated.Message, translated.Next, translated.InnerException) : translated;
     }
 
-    /// <summary>In brackets; nothing when they are too many to be read.</summary>
+    /// <summary>Formats the items in parentheses, or returns an empty string if there are too many.</summary>
     private static string Places(IEnumerable<string> places) => places.ToArray() is { Length: > 0 and <= 8 } few ? $" ({string.Join(", ", few)})" : string.Empty;
 
     private JsonObject Summary(Session session, DeliveryTally tally, TimeSpan elapsed)

@@ -10,7 +10,7 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Cli.Produce;
 
-/// <summary>The options of <c>goqueue produce</c> and what they come to.</summary>
+/// <summary>Declares and interprets the options of <c>goqueue produce</c>.</summary>
 internal sealed class ProduceOptions
 {
     private static readonly (string Word, ProducerAcks Value)[] AcksWords = [("none", ProducerAcks.None), ("leader", ProducerAcks.Leader), ("all", ProducerAcks.All)];
@@ -159,13 +159,13 @@ internal sealed class ProduceOptions
             },
             (null, _) when isWhole => MessageSource.WholeFiles(files, keys),
 
-            // There is nothing to read for it: without a value, one message for the key is all there can be.
+            // A tombstone with a fixed key needs no input.
             (null, _) when session.Get(Tombstone) && session.IsGiven(Key) => MessageSource.Of([string.Empty], 1, keys),
             _ => MessageSource.Lines(files, keys),
         };
     }
 
-    /// <summary>Refuses what does not go together.</summary>
+    /// <summary>Rejects incompatible options.</summary>
     private void Check(Session session)
     {
         session.Exclusive(Messages, Files);
@@ -225,7 +225,7 @@ internal sealed class ProduceOptions
         return new KeySplitter(session.Get(Key), session.Get(KeySeparator), session.Get(Tombstone));
     }
 
-    /// <summary>Whether the messages are to be delivered later: at a time, or after one.</summary>
+    /// <summary>Returns whether a delivery time or a delay was given.</summary>
     public bool IsDelayed(Session session, out DateTimeOffset? at, out TimeSpan after)
     {
         session.Exclusive(Delay, DeliverAt);
@@ -244,7 +244,7 @@ internal sealed class ProduceOptions
         return at is not null || session.IsGiven(Delay);
     }
 
-    /// <summary>The message that every sent one is made from.</summary>
+    /// <summary>Returns the template for all published messages.</summary>
     public ProducerMessage Template(Session session) => new()
     {
         Partition = (int?)session.Get(Partition),

@@ -11,8 +11,8 @@ using GoQueue.Cli.Texts;
 namespace GoQueue.Cli.Produce;
 
 /// <summary>
-/// The rows of a table as spreadsheets save it, each a JSON object of its cells under the names of the first row. Cells stay text: a number with leading
-/// zeros, a date or a decimal comma means what its readers decide.
+/// Converts CSV rows into JSON objects keyed by the header row. Cells remain strings, which preserves leading zeros, dates and decimal
+/// commas.
 /// </summary>
 internal sealed class TableRows(InputFiles files, string? keyColumn, string? idColumn) : MessageSource
 {

@@ -29,7 +29,7 @@ internal sealed class RuleOptions
 
     public bool IsGiven(Session session) => session.IsGiven(every) || session.IsGiven(cron);
 
-    /// <exception cref="CommandFailure">They do not make a rule.</exception>
+    /// <exception cref="CommandFailure">The options do not define a valid schedule.</exception>
     public ScheduleRule Read(Session session)
     {
         session.Exclusive(every, cron);

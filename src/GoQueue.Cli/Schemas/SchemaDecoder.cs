@@ -8,10 +8,13 @@ using GoQueue.Schemas;
 
 namespace GoQueue.Cli.Schemas;
 
-/// <summary>Turns the values of messages that name a schema into JSON. Others stay as they are, and so do those that do not fit theirs, which is said once for each schema.</summary>
+/// <summary>
+/// Decodes values that carry a schema ID into JSON. Other values are unchanged. Values that do not match their schema are also unchanged,
+/// with one warning per schema.
+/// </summary>
 internal sealed class SchemaDecoder(Session session, GoQueueClient client)
 {
-    /// <summary>Null for an id that there is no schema for.</summary>
+    /// <summary>Schemas by ID; null for an unknown ID.</summary>
     private readonly Dictionary<int, SchemaDocument?> documents = [];
     private readonly HashSet<int> told = [];
 
@@ -34,7 +37,7 @@ internal sealed class SchemaDecoder(Session session, GoQueueClient client)
         }
     }
 
-    /// <summary>The same for a single one.</summary>
+    /// <summary>Fetches the schema of a single message.</summary>
     public async Task PrepareAsync(ConsumedMessage message)
     {
         bool isNamed = TryGetHeader(message.Headers, out ReadOnlySpan<byte> header);
@@ -67,7 +70,7 @@ internal sealed class SchemaDecoder(Session session, GoQueueClient client)
         return Encoding.UTF8.GetBytes(document.ToJson(payload, isFramed: !isNamed));
     }
 
-    /// <summary>The last one counts, as everywhere.</summary>
+    /// <summary>Finds the last schema-id header.</summary>
     private static bool TryGetHeader(IReadOnlyList<RecordHeader> headers, out ReadOnlySpan<byte> value)
     {
         value = default;
@@ -104,11 +107,11 @@ internal sealed class SchemaDecoder(Session session, GoQueueClient client)
         }
         catch (GoQueueException unknown) when (unknown.Code == ErrorCode.UnknownSchema)
         {
-            // Any bytes may begin like a schema id.
+            // An arbitrary value may happen to look like a schema ID prefix.
         }
     }
 
-    /// <param name="known">What was put together already: many schemas may build on the same one.</param>
+    /// <param name="known">A cache of resolved schemas, because many schemas may reference the same one.</param>
     private static SchemaSource SourceOf(SchemaDescription schema, IReadOnlyList<SchemaDescription> others, Dictionary<(string Subject, int Version), SchemaSource> known)
     {
         List<ReferencedSchema> references = [];

@@ -36,7 +36,7 @@ internal sealed class SchemaInput
 
     public string Subject(Session session) => session.Get(subject);
 
-    /// <exception cref="CommandFailure">Nothing says which it is.</exception>
+    /// <exception cref="CommandFailure">The schema type is neither given nor inferable.</exception>
     public SchemaType Type(Session session) => session.Get(type) ?? Path.GetExtension(session.Get(file)).ToLowerInvariant() switch
     {
         ".avsc" or ".avro" => SchemaType.Avro,
@@ -45,10 +45,10 @@ internal sealed class SchemaInput
         _ => throw CommandFailure.Usage("cannot infer the schema type from the file name", "add --type avro, json or protobuf"),
     };
 
-    /// <summary>The text, however the file was saved.</summary>
+    /// <summary>Reads the schema text, detecting its encoding.</summary>
     public async Task<string> ReadAsync(Session session) => Encoding.UTF8.GetString((await InputFiles.ReadTextAsync(session.Get(file), session.Streams.Input, session.Cancel)).Span);
 
-    /// <exception cref="CommandFailure">One is not written as it has to be.</exception>
+    /// <exception cref="CommandFailure">A reference is malformed.</exception>
     public IReadOnlyList<SchemaReference> References(Session session) => [.. session.Get(references)!.Select(static text =>
     {
         int version = 0;

@@ -3,10 +3,10 @@ using GoQueue.Client;
 
 namespace GoQueue.Cli.Settings;
 
-/// <summary>Answers of many nodes, of which some may be missing.</summary>
+/// <summary>Helpers for per-node responses, some of which may be missing.</summary>
 internal static class NodeAnswers
 {
-    /// <summary>Says which nodes did not answer, and why; true when there are any.</summary>
+    /// <summary>Reports the nodes that did not respond, and why. Returns true if there are any.</summary>
     public static bool NameSilent<T>(this IReadOnlyList<NodeAnswer<T>> answers, Session session)
         where T : class
     {

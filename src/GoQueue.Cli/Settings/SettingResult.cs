@@ -6,17 +6,17 @@ using GoQueue.Contracts.V1;
 
 namespace GoQueue.Cli.Settings;
 
-/// <summary>Settings of nodes: the messages themselves as a document, and tables that put alike nodes together.</summary>
+/// <summary>Formats node settings as a document and as tables that group nodes with equal values.</summary>
 internal static class SettingResult
 {
-    /// <param name="keys">What was asked for; a single one is shown in detail.</param>
-    /// <param name="isChangedOnly">Leaves out what nobody has given.</param>
+    /// <param name="keys">The requested keys. A single key is shown in detail.</param>
+    /// <param name="isChangedOnly">Whether to omit settings that are at their default on every node.</param>
     public static CommandResult Of(IReadOnlyList<NodeAnswer<ListSettingsResponse>> answers, IReadOnlyCollection<string> keys, bool isChangedOnly)
     {
         ListSettingsResponse[] nodes = [.. answers.Select(static answer => answer.Answer).OfType<ListSettingsResponse>()];
         if (isChangedOnly)
         {
-            // What one node was given is shown of all: that is where they differ.
+            // Show a setting for all nodes if any node overrides it, so that differences are visible.
             HashSet<string> given = [.. nodes.SelectMany(static node => node.Settings).Where(static setting => setting.Source != SettingSource.Default || setting.HasProblem).Select(static setting => setting.Key)];
             nodes = [.. nodes.Select(node => Only(node, given))];
         }

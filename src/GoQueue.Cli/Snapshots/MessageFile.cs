@@ -12,7 +12,7 @@ namespace GoQueue.Cli.Snapshots;
 /// <summary>A compressed file with a message a line.</summary>
 internal sealed class MessageFile : IDisposable
 {
-    /// <summary>The message of a line that says more than that.</summary>
+    /// <summary>The property that holds the message when a line also has metadata.</summary>
     public const string Inner = "message";
 
     private readonly FileStream file;
@@ -32,16 +32,16 @@ internal sealed class MessageFile : IDisposable
         Count++;
     }
 
-    /// <summary>Ends the file and brings it to the disk.</summary>
+    /// <summary>Finishes and fsyncs the file.</summary>
     public void Dispose()
     {
-        lines.Dispose(); // and with it what it packs into
+        lines.Dispose(); // also disposes the gzip stream
         file.Flush(flushToDisk: true);
         file.Dispose();
     }
 
     /// <summary>The messages, each with the offset that it had.</summary>
-    /// <exception cref="CommandFailure">The file is damaged, or holds another number of messages than it should.</exception>
+    /// <exception cref="CommandFailure">The file is corrupt or has an unexpected number of messages.</exception>
     public static async IAsyncEnumerable<SavedMessage> ReadAsync(string path, long expected, DateTimeOffset now, [EnumeratorCancellation] CancellationToken cancel)
     {
         long count = 0;
@@ -109,6 +109,6 @@ internal sealed class MessageFile : IDisposable
             cause);
 }
 
-/// <param name="Offset">Where it was.</param>
-/// <param name="About">The line that holds it, when it says more than the message.</param>
+/// <param name="Offset">The original offset.</param>
+/// <param name="About">The enclosing JSON object, if the line also has metadata.</param>
 internal readonly record struct SavedMessage(OutgoingMessage Message, long Offset, JsonElement About);

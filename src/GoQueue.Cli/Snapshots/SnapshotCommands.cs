@@ -7,7 +7,7 @@ using GoQueue.Client;
 
 namespace GoQueue.Cli.Snapshots;
 
-/// <summary><c>goqueue snapshot</c>: copies of topics in a folder, and topics made of them.</summary>
+/// <summary><c>goqueue snapshot</c>: backs up topics to a directory and restores them.</summary>
 internal static class SnapshotCommands
 {
     /// <summary>The default transaction timeout, after which the broker aborts the transaction of a crashed producer.</summary>

@@ -32,7 +32,7 @@ internal sealed record SnapshotManifest
 
     public required IReadOnlyList<SnapshotGroup> Groups { get; init; }
 
-    /// <summary>What belongs to no topic; null in a snapshot of some topics only.</summary>
+    /// <summary>Cluster-wide resources; null in a snapshot of selected topics.</summary>
     public SnapshotRegistry? Registry { get; init; }
 
     /// <exception cref="CommandFailure">There is no complete snapshot there.</exception>
@@ -72,9 +72,9 @@ internal sealed record SnapshotManifest
     }
 }
 
-/// <param name="Messages">How many each partition has.</param>
-/// <param name="Delayed">How many wait, in the file <c>TOPIC/delayed.jsonl.gz</c>.</param>
-/// <param name="Schedules">How many publish here again and again, in <c>TOPIC/schedules.jsonl.gz</c>.</param>
+/// <param name="Messages">The message count of each partition.</param>
+/// <param name="Delayed">The number of delayed messages in <c>TOPIC/delayed.jsonl.gz</c>.</param>
+/// <param name="Schedules">The number of recurring schedules in <c>TOPIC/schedules.jsonl.gz</c>.</param>
 internal sealed record SnapshotTopic(string Name, TopicConfiguration Settings, IReadOnlyList<long> Messages, long Delayed = 0, long Schedules = 0)
 {
     public string FileOf(string folder, int partition) => Path.Combine(folder, Name, $"{partition}.jsonl.gz");
@@ -86,5 +86,5 @@ internal sealed record SnapshotTopic(string Name, TopicConfiguration Settings, I
 
 internal sealed record SnapshotGroup(string Name, ConsumerGroupType Type, IReadOnlyList<SnapshotPosition> Positions);
 
-/// <param name="Offset">The next one to read, in the topic that the snapshot was made of.</param>
+/// <param name="Offset">The committed offset in the original topic.</param>
 internal sealed record SnapshotPosition(string Topic, int Partition, long Offset);

@@ -11,8 +11,11 @@ using ErrorCode = GoQueue.Core.ErrorCode;
 
 namespace GoQueue.Cli.Snapshots;
 
-/// <summary>What a cluster has beside topics and groups: schemas with the ids that messages name, tenants, quotas and access rules. Keys are not here, because nobody but their holders knows their secrets.</summary>
-/// <param name="Levels">Which changes a subject accepts.</param>
+/// <summary>
+/// The cluster-wide part of a snapshot: schemas with their IDs, tenants, quotas and ACLs. API keys are excluded, because only their holders
+/// know the secrets.
+/// </summary>
+/// <param name="Levels">The compatibility level of each subject.</param>
 internal sealed record SnapshotRegistry(
     IReadOnlyList<SchemaDescription> Schemas, IReadOnlyDictionary<string, CompatibilityLevel> Levels, IReadOnlyList<string> Tenants, IReadOnlyList<JsonNode> Quotas, IReadOnlyList<JsonNode> Rules)
 {
@@ -45,7 +48,9 @@ internal sealed record SnapshotRegistry(
         }
     }
 
-    /// <summary>Before the topics: their names have tenants, and their messages schemas. What is there already stays as it is.</summary>
+    /// <summary>
+    /// Restores tenants and schemas, leaving existing ones unchanged. Call this before restoring the topics, which depend on both.
+    /// </summary>
     public async Task RestoreAsync(GoQueueClient client, Action<string> say, CancellationToken cancel)
     {
         HashSet<string> tenants = Tenants.Count == 0 ? [] : [.. (await client.Tenants.ListAsync(cancel)).Select(static tenant => tenant.Name)];
@@ -81,7 +86,7 @@ internal sealed record SnapshotRegistry(
         }
     }
 
-    /// <summary>After the topics, which quotas might refuse.</summary>
+    /// <summary>Restores quotas and ACLs. Call this after restoring the topics, which a quota might otherwise reject.</summary>
     public async Task RestoreLimitsAsync(GoQueueClient client, Action<string> say, CancellationToken cancel)
     {
         foreach (JsonNode quota in Quotas)

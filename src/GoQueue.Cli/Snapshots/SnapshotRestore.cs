@@ -9,7 +9,8 @@ using ScheduleRule = GoQueue.Client.ScheduleRule;
 namespace GoQueue.Cli.Snapshots;
 
 /// <summary>
-/// Makes the topics of a snapshot anew: messages get new offsets, in the same partitions and the same order, and groups the places that correspond.
+/// Re-creates a snapshot's topics. Messages keep their partitions and order but get new offsets, and committed offsets are translated to
+/// match.
 /// </summary>
 internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeProvider time, CancellationToken cancel)
 {
@@ -19,10 +20,10 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
     private const int DelayedAtOnce = 1000;
     private const int DelayedBytes = 1 << 20;
 
-    // Of each group in each partition: the offset that is next to be read, in the restored topic.
+    // The committed offset of each group and partition in the restored topic.
     private readonly Dictionary<(SnapshotGroup Group, PartitionName Partition), long> places = [];
 
-    /// <summary>Reads everything once, so that a damaged file is found before anything is made.</summary>
+    /// <summary>Reads all files to detect corruption before anything is created.</summary>
     public async Task CheckAsync(IReadOnlyList<SnapshotTopic> topics)
     {
         foreach (SnapshotTopic topic in topics)
@@ -51,7 +52,7 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
     {
         TopicConfiguration settings = await FittingAsync(topic.Settings);
 
-        // Times and ids are those of the first time, so nothing may judge them yet.
+        // Messages keep their original timestamps and IDs, so timestamp checks and deduplication are off during the restore.
         TopicConfiguration whileRestoring = settings with
         {
             Timestamps = TopicTimestamps.Create,
@@ -132,7 +133,7 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
             bytes = 0;
         }
 
-        // A group goes on at the first message that is not before its place.
+        // A group resumes at the first message at or after its committed offset.
         void Place(long offset, long restored)
         {
             foreach ((SnapshotGroup group, _) in open.Where(place => place.Offset <= offset))
@@ -188,7 +189,7 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
         }
     }
 
-    /// <summary>Last of all, because they publish at once when they are due.</summary>
+    /// <summary>Restores the schedules. Call this last, because a due schedule publishes immediately.</summary>
     public async Task RestoreSchedulesAsync(SnapshotTopic topic)
     {
         if (topic.Schedules == 0)
@@ -217,7 +218,7 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
         return DateTimeOffset.FromUnixTimeMilliseconds(mustShift ? savedMillis + (elapsed / period * period) : savedMillis);
     }
 
-    /// <summary>A smaller cluster takes the topic with fewer replicas.</summary>
+    /// <summary>Reduces the replication factor to fit a smaller cluster.</summary>
     private async Task<TopicConfiguration> FittingAsync(TopicConfiguration settings)
     {
         int nodes = (await client.Cluster.ListBrokersAsync(cancel)).Brokers.Count(static broker => broker.State == BrokerState.Online);

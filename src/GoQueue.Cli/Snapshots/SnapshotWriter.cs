@@ -9,8 +9,8 @@ using GoQueue.Core.Records;
 namespace GoQueue.Cli.Snapshots;
 
 /// <summary>
-/// Copies topics into a folder while they are in use. Positions of groups are read first, then what is delayed, then the messages: what moves from one to the next
-/// meanwhile is in the copy twice rather than not at all.
+/// Backs up live topics to a directory. Reads committed offsets first, then delayed messages, then the log, so that concurrent changes
+/// cause duplicates rather than loss.
 /// </summary>
 internal sealed class SnapshotWriter(
     GoQueueClient client, string folder, TimeSpan transactionWait, TimeProvider time, CancellationToken cancel)
@@ -94,7 +94,7 @@ internal sealed class SnapshotWriter(
         {
             if (message.Headers.Any(static header => header.Key == DelayHeaders.Schedule))
             {
-                continue; // the next run of a schedule, which makes it anew
+                continue; // a schedule's next occurrence, which the restored schedule re-creates
             }
 
             file.Add(new JsonObject

@@ -10,7 +10,7 @@ using GoQueue.Contracts.V1;
 
 namespace GoQueue.Cli.Tenants;
 
-/// <summary><c>goqueue tenant</c>: those who share a cluster.</summary>
+/// <summary><c>goqueue tenant</c>: manages tenants and quotas.</summary>
 internal static class TenantCommands
 {
     public static void AddTo(CommandTree tree)

@@ -3,8 +3,8 @@ using GoQueue.Cli.Failures;
 namespace GoQueue.Cli.Texts;
 
 /// <summary>
-/// Cuts a stream into pieces at a delimiter, without looking at anything else: a carriage return, a NUL or bytes that are not UTF-8 stay as they
-/// are, an empty piece is a piece. The last one may lack the delimiter; an empty stream has none.
+/// Splits a stream at a delimiter. Preserves all other bytes (CR, NUL, invalid UTF-8) and empty pieces. The last piece may lack the
+/// delimiter; an empty stream has no pieces.
 /// </summary>
 internal sealed class DelimitedReader(Stream input, byte delimiter, int maxBytes)
 {
@@ -21,7 +21,9 @@ internal sealed class DelimitedReader(Stream input, byte delimiter, int maxBytes
     /// <summary>Number of the current piece, from 1.</summary>
     public long Number { get; private set; }
 
-    /// <summary>Moves to the next piece; false at the end. Cancelling also leaves a read of a terminal or pipe that never returns.</summary>
+    /// <summary>
+    /// Advances to the next piece, or returns false at the end. Cancellation works even while a terminal or pipe read is blocked.
+    /// </summary>
     /// <exception cref="CommandFailure">The piece is larger than a message may be.</exception>
     public async ValueTask<bool> ReadAsync(CancellationToken cancel)
     {
@@ -57,7 +59,7 @@ internal sealed class DelimitedReader(Stream input, byte delimiter, int maxBytes
         }
     }
 
-    // A pipe or terminal cannot be told to give up reading; the read is left behind and the process ends without it.
+    // A read from a pipe or terminal cannot be cancelled, so it is abandoned.
     private async ValueTask<int> WaitForAsync(CancellationToken cancel)
     {
         ValueTask<int> reading = input.ReadAsync(buffer.AsMemory(end), cancel);

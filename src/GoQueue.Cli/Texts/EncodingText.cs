@@ -9,7 +9,7 @@ internal static class EncodingText
 {
     public const string Expected = "the name of a text encoding, such as utf-8, utf-16, windows-1252 or latin1";
 
-    /// <summary>UTF-8 that refuses what is none.</summary>
+    /// <summary>A UTF-8 encoding that throws on invalid bytes.</summary>
     public static readonly Encoding Utf8 = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     static EncodingText() => Encoding.RegisterProvider(CodePagesEncodingProvider.Instance);

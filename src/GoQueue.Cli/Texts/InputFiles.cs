@@ -28,12 +28,12 @@ internal sealed class InputFiles(IReadOnlyList<string> paths, Stream standardInp
     /// <summary>Whether everything can be read a second time. A pipe, like that of <c>--file &lt;(command)</c>, cannot: it has no length, or no file behind its link.</summary>
     public bool AreRepeatable => Paths.All(path => path is not StandardInput && (File.ResolveLinkTarget(path, returnFinalTarget: true) ?? new FileInfo(path)) is FileInfo { Exists: true, Length: > 0 });
 
-    /// <summary>What messages to the user call a place in a file.</summary>
+    /// <summary>Formats a file location for error messages.</summary>
     public static string Place(string path, long line) => path is StandardInput ? $"line {line}" : $"{path}, line {line}";
 
     public static string NameOf(string path) => path is StandardInput ? "standard input" : path;
 
-    /// <exception cref="CommandFailure">One of them cannot be read; said before anything is done, not after the files before it.</exception>
+    /// <exception cref="CommandFailure">A file is missing or is a directory. This is checked before any file is processed.</exception>
     public InputFiles Check()
     {
         foreach (string path in paths.Where(path => path is not StandardInput && !File.Exists(path)))
@@ -87,9 +87,9 @@ internal sealed class InputFiles(IReadOnlyList<string> paths, Stream standardInp
         return content.GetBuffer().AsMemory(0, (int)content.Length);
     }
 
-    /// <summary>All of a file as UTF-8, however it was saved.</summary>
+    /// <summary>Reads a whole file and converts it to UTF-8.</summary>
     /// <param name="path"><c>-</c> or null for standard input.</param>
-    /// <exception cref="CommandFailure">It cannot be read, or is no text.</exception>
+    /// <exception cref="CommandFailure">The file is unreadable or is not valid text.</exception>
     public static async Task<ReadOnlyMemory<byte>> ReadTextAsync(string? path, Stream standardInput, CancellationToken cancel)
     {
         path ??= StandardInput;
@@ -119,6 +119,6 @@ internal sealed class InputFiles(IReadOnlyList<string> paths, Stream standardInp
 /// <param name="Number">From 1.</param>
 internal readonly record struct InputLine(ReadOnlyMemory<byte> Bytes, string Path, long Number)
 {
-    /// <summary>Where it stands, for messages to the user.</summary>
+    /// <summary>Returns the line's location for error messages.</summary>
     public override string ToString() => InputFiles.Place(Path, Number);
 }

@@ -4,11 +4,12 @@ using GoQueue.Cli.Failures;
 namespace GoQueue.Cli.Texts;
 
 /// <summary>
-/// Text as people and their programs save it, read as UTF-8 without byte-order marks and with <c>\n</c> at the ends of lines. The encoding is what a mark
-/// says, else the named one, else UTF-16 when every other byte is zero, else UTF-8. Bytes that are no text are refused with their line, never replaced.
+/// Converts text to UTF-8 with <c>\n</c> line endings and no byte-order marks (BOMs). The input encoding comes from the BOM, then from the
+/// named encoding; otherwise it is UTF-16 if every other byte is zero, or else UTF-8. Invalid bytes cause an error with the line number and
+/// are never replaced.
 /// </summary>
 /// <param name="input">The bytes; not disposed of.</param>
-/// <param name="name">What a refusal calls them.</param>
+/// <param name="name">The input's name in error messages.</param>
 /// <param name="named">The encoding that the user names, strict; null for none.</param>
 internal sealed class TextStream(Stream input, string name, Encoding? named = null) : Stream
 {
@@ -16,7 +17,7 @@ internal sealed class TextStream(Stream input, string name, Encoding? named = nu
 
     private const int ChunkBytes = 64 << 10;
 
-    // One byte is one character at most; a few more may have waited for their last byte, and a return for what follows it.
+    // Each byte yields at most one character. The extra space covers a split character and a pending CR from the previous chunk.
     private readonly byte[] bytes = new byte[ChunkBytes];
     private readonly char[] characters = new char[ChunkBytes + 8];
     private readonly byte[] utf8 = new byte[3 * (ChunkBytes + 8)];
@@ -51,7 +52,7 @@ internal sealed class TextStream(Stream input, string name, Encoding? named = nu
             int count = await input.ReadAsync(bytes, cancellationToken);
             if (decoder is null)
             {
-                // Two bytes show every mark; a line end alone is an empty line that somebody typed.
+                // Detecting a BOM needs two bytes. Do not wait after a lone newline, which is an empty line typed at a terminal.
                 while (count == 1 && bytes[0] != '\n' && await input.ReadAsync(bytes.AsMemory(1, 1), cancellationToken) == 1)
                 {
                     count = 2;
@@ -103,7 +104,7 @@ internal sealed class TextStream(Stream input, string name, Encoding? named = nu
             zeros[i & 1] += start[i] == 0 ? 1 : 0;
         }
 
-        // Three characters of four or more below U+0100 and hardly a zero elsewhere: letters of the West with their upper bytes.
+        // Assume UTF-16 if at least three of four characters are below U+0100 (zero high byte) and few other bytes are zero.
         return (zeros[0] * 8 >= start.Length * 3, zeros[1] * 8 >= start.Length * 3) switch
         {
             (false, true) when zeros[0] * 16 <= start.Length => EncodingText.Strict(Encoding.Unicode),
@@ -130,8 +131,10 @@ internal sealed class TextStream(Stream input, string name, Encoding? named = nu
         }
     }
 
-    /// <summary>Leaves out marks at line starts, where joined files have them, and makes every line end <c>\n</c>; the new length of the text.</summary>
-    /// <param name="text">Begins with room for a return that was held back.</param>
+    /// <summary>
+    /// Removes BOMs at line starts (from concatenated files) and normalizes line endings to <c>\n</c>. Returns the new length.
+    /// </summary>
+    /// <param name="text">The text, preceded by one slot for a pending CR.</param>
     private int Clean(Span<char> text)
     {
         if (line == 1 && isAtLineStart && !text.Contains('\n'))

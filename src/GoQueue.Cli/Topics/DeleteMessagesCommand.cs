@@ -10,7 +10,7 @@ using GoQueue.Contracts.V1;
 
 namespace GoQueue.Cli.Topics;
 
-/// <summary><c>goqueue topic delete-messages</c>: the oldest ones of a topic, before their time.</summary>
+/// <summary><c>goqueue topic delete-messages</c>: deletes a topic's oldest messages ahead of retention.</summary>
 internal static class DeleteMessagesCommand
 {
     public static void AddTo(CommandTree tree, Command group)

@@ -187,7 +187,7 @@ internal static class TopicCommands
             }));
     }
 
-    // People get a sentence, programs get the topic.
+    // Prints a notice and, for JSON or YAML output, the topic.
     internal static void Report(Session session, TopicDescription topic, string sentence)
     {
         session.Notices.Say(sentence);

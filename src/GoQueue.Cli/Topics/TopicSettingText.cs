@@ -36,7 +36,7 @@ internal static class TopicSettingText
     public static JsonObject ToJson(TopicConfiguration settings) =>
         new(TopicSettingTable.All.Select(setting => KeyValuePair.Create(setting.Key, setting.ToJson(settings))));
 
-    /// <summary>For people: <c>7d</c>, <c>for ever</c>.</summary>
+    /// <summary>Formats a duration for display: <c>7d</c>, <c>unlimited</c>.</summary>
     public static string Duration(TimeSpan? duration) => duration switch
     {
         null => "-",
@@ -44,7 +44,7 @@ internal static class TopicSettingText
         { } known => DurationText.Format(known),
     };
 
-    /// <summary>For people: <c>64MiB</c>, <c>no limit</c>.</summary>
+    /// <summary>Formats a size for display: <c>64MiB</c>, <c>unlimited</c>.</summary>
     public static string Size(long? bytes) => bytes switch { null => "-", -1 => "unlimited", { } known => ByteSizeText.Format(known) };
 
     private static TopicConfiguration Apply(TopicConfiguration settings, string key, string value)

@@ -6,7 +6,7 @@ using GoQueue.Client;
 
 namespace GoQueue.Cli.Traces;
 
-/// <summary>Recorded messages as documents and tables; one of them as a timeline.</summary>
+/// <summary>Formats message traces as documents, tables and timelines.</summary>
 internal static class TraceTables
 {
     /// <summary>Characters of the drawn line.</summary>
@@ -24,7 +24,7 @@ internal static class TraceTables
             .Column("TRACE", static message => message.TraceId)
             .ToResult(ToJson(found));
 
-    /// <summary>A table of facts and a timeline for each.</summary>
+    /// <summary>Returns a summary table and a timeline for each trace.</summary>
     public static CommandResult OfLives(TraceReport found) => new(ToJson(found), [.. found.Messages.SelectMany(static message => new[] { Facts(message), Timeline(message) })]);
 
     public static string Word<T>(T value)
@@ -54,7 +54,7 @@ internal static class TraceTables
         return table;
     }
 
-    /// <summary>From the step before to this one, on a line as long as the whole life.</summary>
+    /// <summary>Draws the interval since the previous event, on a line that spans the whole trace.</summary>
     private static string Line(int from, int to) => $"|{new string(' ', from)}{new string('-', to - from)}*{new string(' ', LineWidth - to)}|";
 
     private static int Part(TimeSpan time, TimeSpan whole) => whole <= TimeSpan.Zero ? 0 : (int)(time / whole * LineWidth);

@@ -6,7 +6,7 @@ namespace GoQueue.Cli.Values;
 /// <summary>Durations as people write them: <c>250ms</c>, <c>30s</c>, <c>1h30m</c>, <c>7d</c>, <c>1.5h</c>, <c>5 minutes</c>. A unit is always needed.</summary>
 internal static class DurationText
 {
-    /// <summary>What a refused duration should have looked like.</summary>
+    /// <summary>The expected format, for error messages.</summary>
     public const string Expected = DurationParser.Expected + "; 100 years at most";
 
     // The wire counts milliseconds in 64 bits and instants reach year 9999; a century is beyond any use and far from any overflow.

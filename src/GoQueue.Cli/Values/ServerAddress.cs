@@ -3,7 +3,7 @@ using System.Globalization;
 namespace GoQueue.Cli.Values;
 
 /// <summary>The gRPC address of a node: <c>host:port</c>, <c>host</c> (port 9000) or <c>[ipv6]:port</c>, with <c>https://</c> or <c>http://</c> before it or not.</summary>
-/// <param name="Scheme">As it was written; null leaves it to the rest of the settings.</param>
+/// <param name="Scheme">The scheme as typed; if null, the other settings decide.</param>
 internal sealed record ServerAddress(string Host, int Port, string? Scheme = null)
 {
     public const string Expected = "HOST:PORT of the gRPC listener, for example 127.0.0.1:9000, [::1]:9000 or https://broker.example:9000";
@@ -55,7 +55,7 @@ internal sealed record ServerAddress(string Host, int Port, string? Scheme = nul
         return true;
     }
 
-    /// <summary>Without TLS as people write it, <c>host:port</c>.</summary>
+    /// <summary>Formats the address as <c>host:port</c>, with a scheme only for TLS.</summary>
     public override string ToString()
     {
         string place = Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]:{Port}" : $"{Host}:{Port}";

@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace GoQueue.Cli.Values;
 
-/// <summary>Addresses of nodes of one cluster, separated by commas; at least one. One that answers is enough.</summary>
+/// <summary>One or more comma-separated node addresses of a cluster. One reachable node is enough.</summary>
 internal sealed class ServerAddresses
 {
     public const string Expected = ServerAddress.Expected + "; separate several nodes of one cluster with commas";
@@ -14,7 +14,7 @@ internal sealed class ServerAddresses
         All = all;
     }
 
-    /// <summary>In the order in which they are tried, none twice.</summary>
+    /// <summary>The distinct addresses, in the order in which they are tried.</summary>
     public IReadOnlyList<ServerAddress> All { get; }
 
     public static bool TryParse(string text, [NotNullWhen(true)] out ServerAddresses? addresses)
@@ -41,9 +41,9 @@ internal sealed class ServerAddresses
     /// <summary>Whether any of them is reached by TLS.</summary>
     public bool AreEncrypted => All.Any(static one => one.Scheme == Uri.UriSchemeHttps);
 
-    /// <summary>Those that say nothing else are reached by TLS.</summary>
+    /// <summary>Returns a copy in which addresses without a scheme use TLS.</summary>
     public ServerAddresses Encrypted() => new([.. All.Select(static one => one.Scheme is null ? one with { Scheme = Uri.UriSchemeHttps } : one)]);
 
-    /// <summary>As the client library takes them.</summary>
+    /// <summary>Formats the addresses for the client library.</summary>
     public override string ToString() => string.Join(',', All);
 }

@@ -6,8 +6,8 @@ using GoQueue.Cli.Hosting;
 namespace GoQueue.Cli.Verify;
 
 /// <summary>
-/// <c>goqueue verify</c>: the consistency check that users can run. All of it is the work of the program goqueue-chaos beside goqueue; what stands here is for the help and
-/// for completion, and the words are passed on as they came.
+/// <c>goqueue verify</c>: a consistency check for users. The goqueue-chaos executable next to goqueue implements it and receives the
+/// arguments unchanged. The options here exist only for help and completion.
 /// </summary>
 internal static class VerifyCommand
 {
@@ -146,7 +146,7 @@ internal static class VerifyCommand
         OptionOf.Text("--out", "Output directory for histories, reports and logs. Default: goqueue-chaos/DATE.", "DIR"),
     ];
 
-    /// <summary>This process becomes goqueue-chaos: signals reach it, and its exit code is ours.</summary>
+    /// <summary>Execs goqueue-chaos, which then receives this process's signals and sets its exit code.</summary>
     private static Task<ExitCode> BecomeAsync(Session session)
     {
         string[] words = [.. session.Words.SkipWhile(word => word != Name).Skip(1)];

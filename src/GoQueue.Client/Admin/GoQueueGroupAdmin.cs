@@ -25,7 +25,7 @@ public sealed class GoQueueGroupAdmin
     /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<IReadOnlyList<ConsumerGroup>> ListAsync(CancellationToken cancellationToken = default) => ListAsync(string.Empty, cancellationToken);
 
-    /// <summary>Lists the topics whose names contain a text.</summary>
+    /// <summary>Lists the groups whose names contain a text.</summary>
     /// <param name="search">The text to match, ignoring case.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<ConsumerGroup>> ListAsync(string search, CancellationToken cancellationToken = default) =>

@@ -13,7 +13,7 @@ public sealed class GoQueueNodeAdmin
 {
     private const string Service = "/goqueue.v1.Nodes/";
 
-    /// <summary>For each node when all are asked: one that hangs does not hold up what the others say.</summary>
+    /// <summary>The per-node timeout when querying all nodes, so that a hung node does not block the result.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     private readonly ClusterCaller caller;
@@ -97,7 +97,7 @@ public sealed class GoQueueNodeAdmin
     private async Task<IReadOnlyList<NodeAnswer<T>>> AskAllAsync<T>(string method, IMessage request, MessageParser<T> parser, Func<T, string> nodeOf, CancellationToken cancellationToken)
         where T : class, IMessage<T>
     {
-        // Whoever is reached at the address that was given need not be reachable at the one it is registered with.
+        // The node at the configured address may be unreachable at its registered address.
         T first = await AskAsync(null, method, request, parser, cancellationToken).ConfigureAwait(false);
         NodeAnswer<T> own = new(nodeOf(first), first, null);
         ListBrokersResponse known = await cluster.ListBrokersAsync(cancellationToken).ConfigureAwait(false);

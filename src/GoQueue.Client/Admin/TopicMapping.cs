@@ -2,7 +2,7 @@ using GoQueue.Contracts.V1;
 
 namespace GoQueue.Client;
 
-/// <summary>Topics and their settings between the client's types and the wire.</summary>
+/// <summary>Converts topics and their settings between client types and protocol messages.</summary>
 internal static class TopicMapping
 {
     public static TopicDescription FromWire(Topic topic) => new()
@@ -208,7 +208,7 @@ internal static class TopicMapping
 
     private static long Millis(TimeSpan span) => span == Timeout.InfiniteTimeSpan ? -1 : (long)span.TotalMilliseconds;
 
-    /// <summary>Servers may keep longer than a TimeSpan can say; both mean for ever.</summary>
+    /// <summary>Converts milliseconds to a duration. Negative values and values beyond the TimeSpan range mean unlimited.</summary>
     private static TimeSpan Duration(long millis) =>
         millis < 0 || millis > TimeSpan.MaxValue.Ticks / TimeSpan.TicksPerMillisecond ? Timeout.InfiniteTimeSpan : TimeSpan.FromMilliseconds(millis);
 }

@@ -1,14 +1,14 @@
 namespace GoQueue.Client.Consuming;
 
 /// <summary>
-/// Under which leaderships a stretch of a partition was written, as a reader saw it: what lets it notice, after any pause and at any node, that the log
-/// is no longer the one it read (docs/rules.md E7), and find where the two part (E4). Immutable.
+/// The immutable leader epoch history of what a consumer has read. It lets the consumer detect log truncation at any time and on any node
+/// (docs/rules.md E7), and find the divergence offset (E4).
 /// </summary>
 internal sealed class EpochTrail
 {
     public static readonly EpochTrail Empty = new([]);
 
-    /// <summary>Leaderships remembered. A parting behind more of them than that is placed at the start of the oldest one, or before.</summary>
+    /// <summary>The number of epochs kept. An older divergence is placed at or before the start of the oldest kept epoch.</summary>
     private const int MaxEntries = 64;
 
     private readonly (int Epoch, long Start)[] entries; // ascending in both
@@ -19,13 +19,15 @@ internal sealed class EpochTrail
         TopicId = topicId;
     }
 
-    /// <summary>The topic that was read; null when no node has said it. One that is made again under the same name has another id.</summary>
+    /// <summary>The ID of the topic that was read, or null if no node has reported it. A re-created topic has a different ID.</summary>
     public string? TopicId { get; }
 
     /// <summary>The epoch of the newest record; -1 when none is known.</summary>
     public int LastEpoch => entries is [.., var last] ? last.Epoch : -1;
 
-    /// <summary>The same and a record of <paramref name="epoch"/> at <paramref name="offset"/>, behind all others. Allocates only when the epoch is new.</summary>
+    /// <summary>
+    /// Returns the history extended by a record of <paramref name="epoch"/> at <paramref name="offset"/>. Allocates only for a new epoch.
+    /// </summary>
     public EpochTrail With(int epoch, long offset)
     {
         if (epoch <= LastEpoch || offset < 0)
@@ -36,10 +38,10 @@ internal sealed class EpochTrail
         return new EpochTrail([.. entries.Length < MaxEntries ? entries : entries[1..], (epoch, offset)], TopicId);
     }
 
-    /// <summary>The same, of a topic with this id; null says nothing.</summary>
+    /// <summary>Returns the history with this topic ID; null leaves it unchanged.</summary>
     public EpochTrail Of(string? topicId) => topicId is null || topicId == TopicId ? this : new EpochTrail(entries, topicId);
 
-    /// <summary>What is left of it for a reader that stands at <paramref name="position"/>.</summary>
+    /// <summary>Returns the epochs that start before <paramref name="position"/>.</summary>
     public EpochTrail Before(long position)
     {
         int kept = entries.Length;
@@ -52,8 +54,9 @@ internal sealed class EpochTrail
     }
 
     /// <summary>
-    /// Where a reader at <paramref name="position"/> goes back to when the log has <paramref name="theirs"/> for its largest epoch not above the reader's: to
-    /// the end of the reader's largest epoch not above that, or of theirs if it is earlier. With what is left of the trail there.
+    /// Returns the offset to which a consumer at <paramref name="position"/> must rewind, and the history up to there. The offset is the
+    /// end of the consumer's largest epoch not above that of <paramref name="theirs"/>, or the broker's end offset of that epoch if it is
+    /// lower.
     /// </summary>
     public (long To, EpochTrail Left) Back(Divergence theirs, long position)
     {
@@ -65,12 +68,14 @@ internal sealed class EpochTrail
         }
 
         long to = Math.Max(0, Math.Min(mine, theirs.Offset));
-        bool isShared = index >= 0 && entries[index].Epoch == theirs.Epoch; // an epoch may have begun before the reader did
+        bool isShared = index >= 0 && entries[index].Epoch == theirs.Epoch; // The epoch may have begun before the consumer's start offset.
         EpochTrail left = isShared ? Before(to).With(theirs.Epoch, to - 1) : Before(to);
-        return (to, left.LastEpoch >= 0 ? left : Empty); // with nothing in common it may be another topic
+        return (to, left.LastEpoch >= 0 ? left : Empty); // with no common epoch, the topic may have been re-created
     }
 }
 
-/// <summary>What a node says of its log to a reader of another history: its largest epoch not above the reader's, and the end of it.</summary>
+/// <summary>
+/// A broker's response to a consumer whose history diverges: the log's largest epoch not above the consumer's, and its end offset.
+/// </summary>
 /// <param name="Epoch">-1 when the log is empty.</param>
 internal readonly record struct Divergence(int Epoch, long Offset);

@@ -30,11 +30,11 @@ public sealed partial class GoQueueConsumer
         watch ??= context.Catalog.Watch(context.Options.Topic, LayoutChanged);
         if (context.Catalog.Find(context.Options.Topic) is { } newest)
         {
-            LayoutChanged(newest); // what changed before it was watched
+            LayoutChanged(newest); // applies changes from before the watch began
         }
     }
 
-    /// <summary>News of the topic. Partitions that were added are read from their start: all that is in them came later.</summary>
+    /// <summary>Applies new topic metadata. Added partitions are read from the start, because all their messages are new.</summary>
     private void LayoutChanged(TopicLayout layout)
     {
         lock (gate)
@@ -82,7 +82,7 @@ public sealed partial class GoQueueConsumer
         }
     }
 
-    /// <summary>Under the gate.</summary>
+    /// <summary>Starts a partition's reader. The caller holds <c>gate</c>.</summary>
     private void StartReader(int partition, StartPosition? otherwise = null)
     {
         PartitionState state = context.Progress(partition);
@@ -98,7 +98,7 @@ public sealed partial class GoQueueConsumer
         reader.Start(state.End);
     }
 
-    /// <summary>Under the gate: what the partition's reader still puts out is not current any more.</summary>
+    /// <summary>Stops a partition's reader and makes its remaining events stale. The caller holds <c>gate</c>.</summary>
     private void Drop(int partition)
     {
         if (readers.Remove(partition, out PartitionReader? reader))
@@ -108,7 +108,7 @@ public sealed partial class GoQueueConsumer
         }
     }
 
-    /// <summary>A reader has come to its end, or throws its failure; a further enumeration starts it again.</summary>
+    /// <summary>Handles a reader's last event and rethrows its failure, if any. The next enumeration restarts a failed reader.</summary>
     private void Ended(ReaderEvent last)
     {
         lock (gate)
@@ -126,14 +126,14 @@ public sealed partial class GoQueueConsumer
         }
     }
 
-    /// <summary>After the messages of a batch: all were handed out, or reading goes on at the first that was not.</summary>
+    /// <summary>Advances past a fully consumed batch, or restarts the reader at the first unconsumed message.</summary>
     private void Finish(PartitionReader reader, PartitionState state, bool isWhole, long next, EpochTrail trail)
     {
         lock (gate)
         {
             if (!readers.TryGetValue(reader.Partition, out PartitionReader? current) || current != reader)
             {
-                return; // a seek has moved on
+                return; // a seek has replaced the reader
             }
 
             if (isWhole)

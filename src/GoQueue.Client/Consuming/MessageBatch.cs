@@ -68,7 +68,7 @@ public sealed class MessageBatch
 
     internal Consuming.PartitionReader Source { get; }
 
-    /// <summary>What it counts for in the prefetch.</summary>
+    /// <summary>The bytes charged to the prefetch budget.</summary>
     internal int HeldBytes => buffer.Length;
 
     /// <summary>Enumerates the messages in offset order.</summary>

@@ -5,7 +5,7 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Client.Consuming;
 
-/// <content>What comes on a subscription: admitted, checked and put out.</content>
+/// <content>Receives, validates and forwards subscription responses.</content>
 internal sealed partial class PartitionReader
 {
     private async Task ReadAsync(IAnswerStream answers, CancellationToken cancellationToken)
@@ -62,7 +62,7 @@ internal sealed partial class PartitionReader
         output.TryWrite(new ReaderEvent(this, batch, null));
     }
 
-    /// <summary>Checks the batches as a reader of a log must, and answers the offset after them and the leaderships up to there.</summary>
+    /// <summary>Validates the batches. Returns the next offset and the epoch history up to it.</summary>
     private long Check(ReadOnlySpan<byte> batches, long announced, out EpochTrail read)
     {
         long next = announced;

@@ -9,12 +9,12 @@ using ErrorCode = GoQueue.Core.ErrorCode;
 
 namespace GoQueue.Client.Consuming;
 
-/// <content>What was read was taken back, or lies outside of the log: where to go on, or the end (E7).</content>
+/// <content>Handles log truncation (E7) and out-of-range offsets.</content>
 internal sealed partial class PartitionReader
 {
     /// <summary>
-    /// The log lost what was read (E7): goes back to where it may part from that, to ask again with what is left (E4). Every round goes back in epochs or
-    /// offsets. False when the node says nothing that could be gone back by.
+    /// After a truncation (E7), rewinds to the candidate divergence offset for the next request (E4). Every round lowers the epoch or the
+    /// offset. Returns false if the response allows no progress.
     /// </summary>
     private bool GoBack(Divergence? theirs)
     {
@@ -39,7 +39,7 @@ internal sealed partial class PartitionReader
     /// <summary>Where the partition ends for this reader.</summary>
     private long EndOf(PartitionOffsets offsets) => context.Options.Isolation == Isolation.Uncommitted ? offsets.HighWatermark : offsets.LastStable;
 
-    /// <summary>The node has this history: what was lost is known exactly.</summary>
+    /// <summary>Reports a truncation once the broker has accepted the rewound position, which fixes the exact lost range.</summary>
     private async Task PassAsync(LogTruncation found)
     {
         if (context.Options.OnTruncated == TruncationPolicy.Fail)
@@ -93,7 +93,7 @@ internal sealed partial class PartitionReader
         catch (GoQueueException failure) when (failure.IsRetriable)
         {
             await PauseAsync(1).ConfigureAwait(false);
-            return true; // the subscription is refused again, and then asked again
+            return true; // the next subscription fails again and retries the reset
         }
         catch (Exception failure)
         {

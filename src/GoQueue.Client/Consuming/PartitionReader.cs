@@ -9,19 +9,18 @@ using ErrorCode = GoQueue.Core.ErrorCode;
 namespace GoQueue.Client.Consuming;
 
 /// <summary>
-/// Reads one partition ahead: keeps a subscription open at the leader, or at an in-sync replica in the same rack, checks what comes, and goes on at exactly the next offset when the connection
-/// breaks or another node leads. A seek
-/// replaces the reader by another one.
+/// Prefetches one partition through a subscription to the leader or to an in-sync replica in the same rack. Validates the batches, and
+/// resumes at exactly the next offset after a connection failure or leader change. A seek replaces the reader.
 /// </summary>
 internal sealed partial class PartitionReader
 {
-    /// <summary>A response holds one batch even if it is larger than asked for; the format's length field ends here.</summary>
+    /// <summary>A response may exceed the requested size to hold one batch, so only the format's length field bounds it.</summary>
     private const int MaxMessageBytes = int.MaxValue - (1 << 20);
 
-    /// <summary>Taken off what is asked for, so that a response of a mebibyte with its other fields still fits a pooled array of that size.</summary>
+    /// <summary>Subtracted from the requested size, so that a 1 MiB response with its other fields fits a 1 MiB pooled array.</summary>
     private const int ResponseOverheadBytes = 128;
 
-    /// <summary>How long a near replica that failed is left alone, unless the in-sync set changes before.</summary>
+    /// <summary>How long to avoid a failed same-rack replica, unless the ISR changes first.</summary>
     private static readonly TimeSpan LongShun = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan ShortShun = TimeSpan.FromSeconds(1);
@@ -33,8 +32,8 @@ internal sealed partial class PartitionReader
     private long position = -1;
     private long end = long.MaxValue;
     private EpochTrail trail;
-    private string? lostTopicId; // of what was read before the truncation
-    private LogTruncation? truncation; // found, while it is looked for where exactly the log parts from what was read
+    private string? lostTopicId; // the topic ID before the truncation
+    private LogTruncation? truncation; // set while searching for the exact divergence offset
     private Task running = Task.CompletedTask;
     private volatile Uri? reading;
     private bool isAtFollower;
@@ -65,7 +64,7 @@ internal sealed partial class PartitionReader
     /// <summary>Begins to read; with <see cref="ConsumerOptions.StopAtEnd"/> up to <paramref name="knownEnd"/> when that is known from before.</summary>
     public void Start(long? knownEnd) => running = Task.Run(() => RunAsync(knownEnd));
 
-    /// <summary>Ends reading. Afterwards nothing more is put out.</summary>
+    /// <summary>Stops the reader. It emits no events afterwards.</summary>
     public async Task StopAsync()
     {
         await stopping.CancelAsync().ConfigureAwait(false);
@@ -73,7 +72,7 @@ internal sealed partial class PartitionReader
         stopping.Dispose();
     }
 
-    /// <summary>The topic has another layout. A subscription at a node that is not to be read from any more is given up, even if that node says nothing.</summary>
+    /// <summary>Cancels the subscription if new metadata selects another node, even if the current node is unresponsive.</summary>
     public void LayoutChanged(TopicLayout layout)
     {
         if (reading is { } present && SourceIn(layout).Address is { } wanted && wanted != present)
@@ -82,7 +81,7 @@ internal sealed partial class PartitionReader
         }
     }
 
-    /// <summary>Never throws: what ends reading is put out as an event.</summary>
+    /// <summary>The read loop. Never throws; failures are emitted as events.</summary>
     private async Task RunAsync(long? knownEnd)
     {
         for (int failures = 0; !stopping.IsCancellationRequested;)
@@ -116,7 +115,7 @@ internal sealed partial class PartitionReader
                 GoQueueException failure = GrpcChannel.Translate(reading, problem);
                 if (isAtFollower && failure.Truncation is null)
                 {
-                    Shun(failure); // whatever it was: the leader has the last word
+                    Shun(failure); // fall back to the leader after any follower error
                     continue;
                 }
 
@@ -144,14 +143,13 @@ internal sealed partial class PartitionReader
             }
             catch (Exception)
             {
-                return; // stopped, whatever that made of the call
+                return; // ignore errors caused by stopping
             }
         }
     }
 
     /// <summary>
-    /// Turns the wish into an offset first, so that a connection that breaks before the first message does not make "latest" skip what came
-    /// in between.
+    /// Resolves the start position to an offset, so that with "latest" a reconnect before the first message skips nothing.
     /// </summary>
     private async Task FindStartAsync(long? knownEnd)
     {
@@ -168,7 +166,7 @@ internal sealed partial class PartitionReader
         context.Progress(Partition).Started(position, end, offsets);
     }
 
-    /// <summary>Reads until the subscription ends, and throws why; returns when the wanted end is reached.</summary>
+    /// <summary>Reads until the target end offset. Throws if the subscription fails first.</summary>
     private async Task SubscribeAsync()
     {
         TopicLayout layout = await context.Catalog.GetAsync(Topic).ConfigureAwait(false);
@@ -182,7 +180,7 @@ internal sealed partial class PartitionReader
         {
             if (context.Catalog.Find(Topic) is { } newest)
             {
-                LayoutChanged(newest); // it may have come before we could be told
+                LayoutChanged(newest); // metadata may have changed before this subscription was registered
             }
 
             await SubscribeAsync(context.ChannelTo(address), layout.LeaderOf(Partition).Epoch, ending.Token).ConfigureAwait(false);
@@ -191,7 +189,7 @@ internal sealed partial class PartitionReader
         {
             if (context.Catalog.Find(Topic) is { } now && SourceIn(now).Address is { } better && better != address)
             {
-                return; // there, from the next offset on
+                return; // resume from the next offset on the new node
             }
 
             throw new GoQueueException(ErrorCode.NotLeader, $"{address.Authority} is no longer the leader of partition {Partition} of topic '{Topic}'");
@@ -202,7 +200,7 @@ internal sealed partial class PartitionReader
         }
     }
 
-    /// <param name="leaderEpoch">The leadership that the channel was chosen by; -1 when none is known.</param>
+    /// <param name="leaderEpoch">The leader epoch for which the channel was chosen; -1 if unknown.</param>
     private async Task SubscribeAsync(GrpcChannel channel, int leaderEpoch, CancellationToken cancellationToken)
     {
         SubscribeRequest request = new()
@@ -246,8 +244,8 @@ internal sealed partial class PartitionReader
     }
 
     /// <summary>
-    /// Where to read: the in-sync replica in the consumer's rack, unless it failed a short while ago and the in-sync set is still the same; else the leader. Null when
-    /// nobody is known.
+    /// Chooses the in-sync replica in the consumer's rack, unless it failed recently and the ISR is unchanged; otherwise the leader. The
+    /// address is null if neither is known.
     /// </summary>
     private (Uri? Address, bool IsFollower) SourceIn(TopicLayout layout)
     {
@@ -264,12 +262,14 @@ internal sealed partial class PartitionReader
             context.Catalog.Avoid(address);
         }
 
-        // One that acts under another leadership, as one of the two has not heard of yet, is soon of the same mind.
+        // A leader epoch mismatch resolves as soon as the metadata has propagated.
         TimeSpan time = failure.Code is ErrorCode.FencedLeaderEpoch or ErrorCode.UnknownLeaderEpoch ? ShortShun : LongShun;
         shunned = new ShunnedReplica(address, context.Catalog.Find(Topic)?.InSyncOf(Partition) ?? [], Time.GetTimestamp() + (long)(time.TotalSeconds * Time.TimestampFrequency));
     }
 
-    /// <summary>While reading from the leader only because the near replica failed: ends the subscription when that is to be tried again.</summary>
+    /// <summary>
+    /// While falling back to the leader, starts a timer that ends the subscription when the same-rack replica may be retried.
+    /// </summary>
     private ITimer? WhenShunnedNoMore(CancellationTokenSource ending)
     {
         if (isAtFollower || shunned is not { } replica)
@@ -281,7 +281,7 @@ internal sealed partial class PartitionReader
         return left <= TimeSpan.Zero ? null : Time.CreateTimer(static state => Leave((CancellationTokenSource)state!), ending, left + TimeSpan.FromMilliseconds(1), Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>What the cancellation wakes does not run here, where locks may be held.</summary>
+    /// <summary>Cancels a subscription asynchronously, because the caller may hold locks.</summary>
     private static void Leave(CancellationTokenSource? subscription)
     {
         try
@@ -290,11 +290,11 @@ internal sealed partial class PartitionReader
         }
         catch (ObjectDisposedException)
         {
-            // it has ended by itself
+            // The subscription has already ended.
         }
     }
 
-    /// <summary>After a failure: true when it is known where to go on, at once.</summary>
+    /// <summary>Looks up the leader after a failure. Returns true if the reader can retry immediately at a new leader.</summary>
     private async Task<bool> FollowAsync(GoQueueException failure)
     {
         if (failure.Leader is { } leader && context.Catalog.Heard(Topic, Partition, leader))
@@ -311,13 +311,13 @@ internal sealed partial class PartitionReader
         try
         {
             TopicLayout layout = failure.Code == ErrorCode.NotLeader && context.Catalog.Find(Topic) is { } told && context.Catalog.AddressOf(told, Partition) is { } known && known != before
-                ? told // the change that moved us
+                ? told // the cached metadata already names the new leader
                 : await context.Catalog.RefreshAsync(Topic).WaitAsync(stopping.Token).ConfigureAwait(false);
             return context.Catalog.AddressOf(layout, Partition) is { } now && now != before;
         }
         catch (Exception)
         {
-            return false; // nobody could be asked; what is wrong shows at the next try
+            return false; // the metadata refresh failed; the next attempt reports the error
         }
     }
 

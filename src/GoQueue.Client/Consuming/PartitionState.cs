@@ -1,6 +1,6 @@
 namespace GoQueue.Client.Consuming;
 
-/// <summary>How far the user is in one partition. Written by one thread at a time, read by any.</summary>
+/// <summary>The application's position in one partition. One writer at a time; reads are thread-safe.</summary>
 internal sealed class PartitionState(int partition)
 {
     private readonly Lock gate = new();
@@ -23,7 +23,7 @@ internal sealed class PartitionState(int partition)
         }
     }
 
-    /// <summary>The leaderships of what is before the position.</summary>
+    /// <summary>The leader epoch history before the position.</summary>
     public EpochTrail Trail
     {
         get
@@ -35,7 +35,7 @@ internal sealed class PartitionState(int partition)
         }
     }
 
-    /// <summary>Whether the user has seen anything, from which on a jump is never silent.</summary>
+    /// <summary>Whether the application has received a message. From then on, the position is never reset silently.</summary>
     public bool HasHandedOut { get; private set; }
 
     /// <summary>Where an enumeration that stops at the end stops; survives a seek.</summary>
@@ -61,7 +61,7 @@ internal sealed class PartitionState(int partition)
     }
 
     /// <param name="next">The new position.</param>
-    /// <param name="read">The leaderships of what was read, at least up to there.</param>
+    /// <param name="read">The leader epoch history, at least up to the new position.</param>
     public void HandedOut(long next, EpochTrail read)
     {
         lock (gate)
@@ -81,7 +81,7 @@ internal sealed class PartitionState(int partition)
         }
     }
 
-    /// <summary>The log became shorter than the end that was to be read to.</summary>
+    /// <summary>Lowers the end offset after a truncation.</summary>
     public void EndsAt(long end)
     {
         lock (gate)

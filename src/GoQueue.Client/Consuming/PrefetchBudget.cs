@@ -1,8 +1,8 @@
 namespace GoQueue.Client.Consuming;
 
 /// <summary>
-/// Bytes received and not yet given back by the user, over all partitions of a consumer. A response waits for room before it is read, in order of
-/// asking; when nothing is held it always fits. While it waits, HTTP/2 flow control stops the server.
+/// Limits the bytes that a consumer has received but not released, across all partitions. Responses wait for space in FIFO order before
+/// they are read, and one response always fits an empty budget. While a response waits, HTTP/2 flow control pauses the server.
 /// </summary>
 internal sealed class PrefetchBudget(long limit)
 {
@@ -74,7 +74,7 @@ internal sealed class PrefetchBudget(long limit)
         }
 
         node.Value.Admitted.SetCanceled(cancellationToken);
-        GiveBack(0); // those behind a large one may fit now
+        GiveBack(0); // smaller waiters queued after this one may fit now
     }
 
     private sealed class Waiter(int bytes)

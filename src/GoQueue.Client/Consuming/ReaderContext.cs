@@ -38,9 +38,11 @@ internal sealed class ReaderContext(GoQueueClientOptions client, ConsumerOptions
     }
 }
 
-/// <summary>What a reader puts out: a batch, news of a truncation that it goes on after, or its end with or without a failure.</summary>
+/// <summary>
+/// An event from a partition reader: a batch, a truncation that the reader recovered from, or its end, with an optional failure.
+/// </summary>
 internal readonly record struct ReaderEvent(PartitionReader Reader, MessageBatch? Batch, GoQueueException? Failure, PassedTruncation? Truncation = null);
 
-/// <param name="Told">For the user.</param>
-/// <param name="Left">The leaderships of what both histories share.</param>
+/// <param name="Told">The truncation to report to the application.</param>
+/// <param name="Left">The leader epoch history that the consumer and the log share.</param>
 internal sealed record PassedTruncation(LogTruncation Told, EpochTrail Left);

@@ -1,7 +1,9 @@
 namespace GoQueue.Client.Consuming;
 
-/// <summary>A replica that failed a reader, which reads from the leader instead for a while.</summary>
-/// <param name="InSync">The in-sync set that it failed as a member of: with another set it may be another replica by now.</param>
+/// <summary>A failed replica that a reader temporarily avoids in favor of the leader.</summary>
+/// <param name="InSync">
+/// The ISR at the time of the failure. An ISR change ends the avoidance, because the replica may have been replaced.
+/// </param>
 /// <param name="Until">Timestamp of the client's clock.</param>
 internal sealed record ShunnedReplica(Uri Address, IReadOnlyList<string> InSync, long Until)
 {

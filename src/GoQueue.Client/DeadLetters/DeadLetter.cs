@@ -9,13 +9,15 @@ namespace GoQueue.Client;
 /// </summary>
 public sealed class DeadLetter
 {
-    /// <summary>What the broker adds begins with this.</summary>
+    /// <summary>The prefix of the headers that the broker adds.</summary>
     internal const string HeaderPrefix = "goqueue-dlq-";
 
-    /// <summary>Counts how often a message was sent again from the dead letters.</summary>
+    /// <summary>The header that counts a message's redrives.</summary>
     internal const string RedrivesHeader = "goqueue-redrives";
 
-    /// <summary>Names the letter that a message was sent again from, as topic/partition/offset, so that traces show one life.</summary>
+    /// <summary>
+    /// The header that identifies the dead-lettered message as topic/partition/offset, so that its trace continues after a redrive.
+    /// </summary>
     internal const string RedrivenFromHeader = "goqueue-redriven-from";
 
     /// <summary>Parses the dead-letter headers of a message.</summary>
@@ -56,8 +58,8 @@ public sealed class DeadLetter
     /// <summary>The original offset, or -1 if it was not recorded.</summary>
     public long SourceOffset { get; } = -1;
 
-    /// <summary>The message to be sent again: without what says that it was dead, and counted.</summary>
-    /// <param name="isBack">To where it came from.</param>
+    /// <summary>Builds the message to redrive: removes the dead-letter headers and increments the redrive count.</summary>
+    /// <param name="isBack">Whether the target is the source topic.</param>
     internal ProducerMessage ToSend(bool isBack) => ProducerMessage.OfBytes(Message.Key, Message.Value) with
     {
         Headers = (RecordHeader[])

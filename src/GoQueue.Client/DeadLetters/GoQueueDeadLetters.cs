@@ -48,7 +48,7 @@ public sealed class GoQueueDeadLetters
         }
         catch (GoQueueException none) when (none.Code == ErrorCode.UnknownGroup)
         {
-            // nothing was ever sent again
+            // Nothing has been redriven yet.
         }
 
         List<ConsumerGroupPosition> all = [];
@@ -60,7 +60,7 @@ public sealed class GoQueueDeadLetters
         return all;
     }
 
-    /// <summary>Of a partition of which nothing was sent again.</summary>
+    /// <summary>Counts the messages of a partition from which nothing has been redriven.</summary>
     private async Task<ConsumerGroupPosition> CountAllAsync(string letters, int partition, CancellationToken cancellationToken)
     {
         PartitionOffsets offsets = await client.Admin.GetOffsetsAsync(new Contracts.V1.GetOffsetsRequest { Topic = letters, Partition = partition, CountMessages = true }, cancellationToken).ConfigureAwait(false);
@@ -117,7 +117,7 @@ public sealed class GoQueueDeadLetters
         }
     }
 
-    /// <summary>When the first letter of a partition came; null when there is none.</summary>
+    /// <summary>Returns the timestamp of a partition's first message, or null if it is empty.</summary>
     private async Task<DateTimeOffset?> FindOldestAsync(string letters, int partition, CancellationToken cancellationToken)
     {
         GoQueueConsumer reader = client.CreateConsumer(new ConsumerOptions { Topic = letters, Partitions = [partition], StopAtEnd = true });

@@ -2,13 +2,16 @@ using GoQueue.Core;
 
 namespace GoQueue.Client.DeadLetters;
 
-/// <summary>One run over the letters that are there when it begins. Letters are stored again and done with in one transaction, so each is sent once, wherever the run is cut off.</summary>
+/// <summary>
+/// One redrive of the dead-lettered messages that exist at its start. Each message is republished and acknowledged in one transaction, so
+/// it is redriven exactly once even if the run is interrupted.
+/// </summary>
 internal sealed class Redrive : IAsyncDisposable
 {
-    /// <summary>Letters of one transaction.</summary>
+    /// <summary>The maximum number of messages per transaction.</summary>
     private const int MaxTogether = 500;
 
-    /// <summary>When nothing came for so long, the broker is asked whether that was all.</summary>
+    /// <summary>After this idle time, the run checks whether any messages remain.</summary>
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan ShortestRest = TimeSpan.FromSeconds(10);
@@ -23,7 +26,7 @@ internal sealed class Redrive : IAsyncDisposable
     private readonly string transactionalId = $"redrive-{Guid.NewGuid():N}"; // other runs are not fenced
     private readonly List<(GroupMessage Message, DeadLetter Letter, string To)> taken = [];
     private readonly HashSet<(int Partition, long Offset)> staying = [];
-    private readonly List<GroupMessage> held = []; // of those that stay: leased until the end, so that they do not come again and again
+    private readonly List<GroupMessage> held = []; // Skipped messages stay leased until the end to avoid repeated redelivery.
     private volatile Exception? failure;
     private long sent;
     private long redriven;
@@ -63,16 +66,16 @@ internal sealed class Redrive : IAsyncDisposable
         return failure is { } problem ? throw problem : new RedriveReport(redriven, left, tooOften);
     }
 
-    /// <summary>Gives back what stays.</summary>
+    /// <summary>Releases the skipped messages.</summary>
     public ValueTask DisposeAsync() => letters.DisposeAsync();
 
-    /// <summary>Null when that was all.</summary>
+    /// <summary>Returns the next message, or null if none remain.</summary>
     private async Task<GroupMessage?> NextAsync(IAsyncEnumerator<GroupMessage> messages, CancellationTokenSource enough)
     {
         Task<bool> moving = messages.MoveNextAsync().AsTask();
         if (!moving.IsCompleted)
         {
-            await SendAsync().ConfigureAwait(false); // no more at hand
+            await SendAsync().ConfigureAwait(false); // no further message is ready
         }
 
         while (!moving.IsCompleted && await Task.WhenAny(moving, Task.Delay(Quiet, clock.Time, enough.Token)).ConfigureAwait(false) != moving && !enough.IsCancellationRequested)
@@ -88,7 +91,10 @@ internal sealed class Redrive : IAsyncDisposable
         return await moving.ConfigureAwait(false) ? messages.Current : null;
     }
 
-    /// <summary>Counts what is not done: a log may have fewer letters than offsets, and what an earlier run put aside comes late.</summary>
+    /// <summary>
+    /// Uses the group's lag to decide whether the run is complete. Not every offset holds a message, and messages nacked by an earlier run
+    /// arrive late.
+    /// </summary>
     private async Task<bool> WasThatAllAsync(CancellationToken cancellationToken)
     {
         await letters.FlushAsync(cancellationToken).ConfigureAwait(false);
@@ -98,7 +104,7 @@ internal sealed class Redrive : IAsyncDisposable
             return true;
         }
 
-        // A consumer gets only so many at a time: those that stay make room. The longer this takes, the later they come again.
+        // Nack the skipped messages to get below the in-flight limit. Their redelivery delay grows with the run's duration.
         held.ForEach(message => message.Nack(ShortestRest + TimeSpan.FromTicks(Math.Min(clock.Ticks * 2, TimeSpan.TicksPerHour))));
         held.Clear();
         return false;
@@ -136,7 +142,9 @@ internal sealed class Redrive : IAsyncDisposable
         }
     }
 
-    /// <summary>Sends what was taken, together or, when one of them cannot be stored, one after the other up to that one. Never throws.</summary>
+    /// <summary>
+    /// Redrives the collected messages in one transaction. If one is rejected, retries them individually up to that message. Never throws.
+    /// </summary>
     private async Task SendAsync()
     {
         (GroupMessage, DeadLetter, string)[] all = [.. taken];
@@ -154,7 +162,7 @@ internal sealed class Redrive : IAsyncDisposable
         failure ??= problem;
     }
 
-    /// <summary>Null when all of them are stored and done with; else none is.</summary>
+    /// <summary>Republishes and acknowledges the messages atomically. Returns the error, or null on success.</summary>
     private async Task<Exception?> TrySendAsync((GroupMessage Message, DeadLetter Letter, string To)[] together)
     {
         try

@@ -4,7 +4,7 @@ using Google.Protobuf;
 
 namespace GoQueue.Client;
 
-/// <summary>A single message in a call, and back.</summary>
+/// <summary>Converts single messages to and from their protobuf form.</summary>
 internal static class WireMessage
 {
     public static Message Of(in ProducerMessage message)
@@ -28,7 +28,7 @@ internal static class WireMessage
         return wire;
     }
 
-    /// <summary>Without its timestamp.</summary>
+    /// <summary>Converts a protobuf message, omitting its timestamp.</summary>
     public static ProducerMessage Read(Message wire) => new(Optional(wire.HasKey, wire.Key), Optional(wire.HasValue, wire.Value))
     {
         Priority = (Core.Records.PriorityLane)wire.Priority,

@@ -2,7 +2,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Client.Errors;
 
-/// <summary>What a user of the client does next, for every code.</summary>
+/// <summary>The recommended action for each error code.</summary>
 internal static class Advice
 {
     public static string For(ErrorCode code) => code switch

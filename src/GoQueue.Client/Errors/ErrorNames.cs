@@ -3,7 +3,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Client.Errors;
 
-/// <summary>From what the wire says to <see cref="ErrorCode"/>.</summary>
+/// <summary>Maps protocol errors to <see cref="ErrorCode"/>.</summary>
 internal static class ErrorNames
 {
     private static readonly FrozenDictionary<string, ErrorCode> ByName =
@@ -20,7 +20,9 @@ internal static class ErrorNames
         ? new Error((ErrorCode)number, detail)
         : new Error(ErrorCode.Internal, $"the server returned error code {number}, which is unknown to this client: {detail}");
 
-    /// <summary>For answers without a code of ours: other servers, proxies, and the transport itself.</summary>
+    /// <summary>
+    /// Maps the status of a response without a GoQueue error code, such as one from another server, a proxy or the transport.
+    /// </summary>
     public static ErrorCode OfGrpcStatus(int status) => status switch
     {
         0 => ErrorCode.None,

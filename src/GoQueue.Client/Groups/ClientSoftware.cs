@@ -2,13 +2,13 @@ using System.Reflection;
 
 namespace GoQueue.Client.Groups;
 
-/// <summary>What a member says that it runs, for those who look at its group.</summary>
+/// <summary>The client name and version that a member reports for display in group descriptions.</summary>
 internal static class ClientSoftware
 {
     private const string Name = "goqueue-dotnet";
 
     private static readonly string Library = $"{Name}/{typeof(ClientSoftware).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0] ?? "unknown"}";
 
-    /// <summary>This library with its version, and behind it what the application calls itself.</summary>
+    /// <summary>Returns the library name and version, followed by any custom client ID.</summary>
     public static string Of(GoQueueClientOptions client) => client.ClientId == Name ? Library : $"{Library} {client.ClientId}";
 }

@@ -7,7 +7,7 @@ namespace GoQueue.Client.Groups;
 /// <summary>What the parts of one group consumer share.</summary>
 internal sealed class GroupContext(GoQueueClientOptions client, GroupConsumerOptions options, TopicCatalog catalog, ClusterCaller caller) : IDisposable
 {
-    /// <summary>Of a topic that is not known any more.</summary>
+    /// <summary>The visibility timeout assumed for a topic without metadata.</summary>
     private static readonly TimeSpan UsualVisibility = TimeSpan.FromSeconds(30);
 
     private readonly ConcurrentDictionary<Uri, GrpcChannel> channels = new();
@@ -31,19 +31,22 @@ internal sealed class GroupContext(GoQueueClientOptions client, GroupConsumerOpt
     /// <summary>Names this consumer to the brokers and their operators.</summary>
     public string Name { get; } = $"{client.ClientId}-{Guid.NewGuid().ToString("N")[..12]}";
 
-    /// <summary>What is read now; null between enumerations.</summary>
+    /// <summary>The active message source; null between enumerations.</summary>
     public MessageSource? Source { get; set; }
 
-    /// <summary>Cancelled when nothing is waited for any more.</summary>
+    /// <summary>Cancelled when the consumer stops waiting for outstanding requests.</summary>
     public CancellationToken Closing => closing.Token;
 
-    /// <summary>Topics that are read, as far as they are known: of those that a pattern stands for, the ones that messages came from.</summary>
+    /// <summary>The explicitly named topics, plus the pattern matches from which messages have arrived.</summary>
     public IReadOnlyList<string> Topics { get; private set; } = [.. options.Topics.Where(static topic => !IsPattern(topic))];
 
     /// <summary>How long leases last when they are renewed.</summary>
     public TimeSpan Visibility => AskedVisibility ?? Topics.Select(topic => catalog.Find(topic)?.Visibility ?? UsualVisibility).Min();
 
-    /// <summary>What polls ask for; null for what the topics say. A pattern may mean topics whose times nobody here knows before their first message is leased.</summary>
+    /// <summary>
+    /// The visibility timeout that polls request; null uses each topic's setting. Patterns need an explicit value, because a matching
+    /// topic's setting is unknown before its first lease.
+    /// </summary>
     public TimeSpan? AskedVisibility => options.Visibility ?? (options.Topics.Any(IsPattern) && !options.IsExclusive ? UsualVisibility : null);
 
     /// <summary>The consumer's own connection to that node.</summary>
@@ -51,17 +54,17 @@ internal sealed class GroupContext(GoQueueClientOptions client, GroupConsumerOpt
 
     public SettleLane LaneOf(PartitionName partition) => lanes.GetOrAdd(LeaderOf(partition), leader => new SettleLane(this, leader));
 
-    /// <summary>The leaders of what is read: each of them can be polled for everything.</summary>
+    /// <summary>Returns the leaders of the subscribed partitions. Any of them can serve a poll for all partitions.</summary>
     public IEnumerable<Uri> Leaders() => Topics.Select(catalog.Find).OfType<TopicLayout>()
         .SelectMany(layout => layout.Partitions.Select(partition => catalog.AddressOf(layout, partition)).OfType<Uri>()).Distinct();
 
-    /// <summary>Messages of a topic have come that only a pattern meant. One caller at a time.</summary>
+    /// <summary>Adds a topic that was discovered through a pattern. One caller at a time.</summary>
     public void Add(string topic) => Topics = [.. Topics, topic];
 
-    /// <summary>Completes when all that was settled before is answered or given up.</summary>
+    /// <summary>Completes when all earlier settlements have been confirmed or have finally failed.</summary>
     public Task FlushAsync() => Task.WhenAll(lanes.Values.Select(lane => lane.FlushAsync()));
 
-    /// <summary>A callback of the user threw: that ends the enumeration.</summary>
+    /// <summary>Ends the enumeration with an exception, such as one from an application callback.</summary>
     public void Fault(Exception problem) => Source?.Fail(problem);
 
     public void Close() => closing.Cancel();

@@ -2,7 +2,7 @@ using GoQueue.Contracts.V1;
 
 namespace GoQueue.Client.Groups;
 
-/// <summary>Groups between the client's types and the wire.</summary>
+/// <summary>Converts groups between client types and protocol messages.</summary>
 internal static class GroupMapping
 {
     /// <param name="start">Earliest or latest.</param>

@@ -4,11 +4,13 @@ using ErrorCode = GoQueue.Core.ErrorCode;
 
 namespace GoQueue.Client.Groups;
 
-/// <content>Partitions that come and go, and how far they are committed.</content>
+/// <content>Partition assignment, revocation and offset commits.</content>
 internal sealed partial class GroupMembership
 {
-    /// <summary>Everything before these offsets is done. Tried again while that can help, within the request time-out.</summary>
-    /// <exception cref="GoQueueException">It was refused: FencedMember when the partition belongs to somebody else.</exception>
+    /// <summary>Commits offsets, retrying retriable errors within the request timeout.</summary>
+    /// <exception cref="GoQueueException">
+    /// The commit was rejected, for example with FencedMember if the partition was reassigned.
+    /// </exception>
     public async Task CommitAsync(IReadOnlyList<(HeldPartition Partition, long Next)> positions, CancellationToken cancellationToken)
     {
         long until = context.Clock.Ticks + context.Client.RequestTimeout.Ticks;
@@ -34,7 +36,7 @@ internal sealed partial class GroupMembership
         }
     }
 
-    /// <summary>True when something came or goes.</summary>
+    /// <summary>Applies an assignment. Returns true if any partition was assigned or revoked.</summary>
     private async Task<bool> AdoptAsync(IEnumerable<AssignedPartition> assignment, IEnumerable<AssignedPartition> revoked)
     {
         HashSet<PartitionName> ours = [.. assignment.Select(NameOf)];
@@ -77,7 +79,8 @@ internal sealed partial class GroupMembership
     }
 
     /// <summary>
-    /// Lets partitions go when what was handed out of them is settled; the next sign of life says so. Who takes longer than a session loses them anyway. Never throws.
+    /// Releases revoked partitions once their delivered messages are settled, or after the session timeout. The next heartbeat reports the
+    /// release. Never throws.
     /// </summary>
     private async Task GiveUpAsync(HeldPartition[] leaving)
     {
@@ -106,7 +109,7 @@ internal sealed partial class GroupMembership
         HeartbeatNow();
     }
 
-    /// <summary>Everything went to others.</summary>
+    /// <summary>Drops all partitions after the membership was lost.</summary>
     private async Task LoseAsync()
     {
         HeldPartition[] lost = Held();
@@ -125,7 +128,7 @@ internal sealed partial class GroupMembership
         LetGo(lost);
         lock (gate)
         {
-            givenBack.Clear(); // what the next membership brings may come before it says so
+            givenBack.Clear(); // After rejoining, messages may arrive before the assignment.
         }
 
         await TellAsync(RebalanceKind.Lost, lost).ConfigureAwait(false);
@@ -172,12 +175,12 @@ internal sealed partial class GroupMembership
             }
             catch (GoQueueException)
             {
-                HeartbeatNow(); // the next sign of life says whether this is still a member; what is not committed is delivered again
+                HeartbeatNow(); // The heartbeat checks the membership. Uncommitted messages are redelivered.
             }
         }
     }
 
-    /// <summary>With automatic commits: what is done of these partitions.</summary>
+    /// <summary>Auto-commits the processed offsets of these partitions.</summary>
     private async Task CommitDoneAsync(HeldPartition[] partitions)
     {
         (HeldPartition Partition, long Next)[] done = [.. partitions.Select(partition => (partition, partition.Done)).Where(position => position.Done > position.partition.Committed)];

@@ -4,19 +4,19 @@ using ErrorCode = GoQueue.Core.ErrorCode;
 namespace GoQueue.Client.Groups;
 
 /// <summary>
-/// This consumer as a member of an exclusive group: joins, gives signs of life, and gives partitions back when they are to go elsewhere, after what was handed out of them is
-/// settled. The server decides who reads what.
+/// This consumer's membership in an exclusive group. It joins, sends heartbeats and releases revoked partitions once their delivered
+/// messages are settled. The server computes the assignment.
 /// </summary>
 internal sealed partial class GroupMembership(GroupContext context)
 {
     private const string Service = "/goqueue.v1.Groups/";
 
-    /// <summary>Until the server says how often.</summary>
+    /// <summary>The heartbeat interval until the server specifies one.</summary>
     private static readonly TimeSpan UsualInterval = TimeSpan.FromSeconds(3);
 
     private readonly Lock gate = new();
     private readonly Dictionary<PartitionName, HeldPartition> owned = [];
-    private readonly HashSet<PartitionName> givenBack = []; // and not ours again
+    private readonly HashSet<PartitionName> givenBack = []; // released and not reassigned since
     private readonly CancellationTokenSource stopping = new();
     private readonly List<Task> revocations = [];
     private TaskCompletionSource joined = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -25,12 +25,12 @@ internal sealed partial class GroupMembership(GroupContext context)
     private CancellationTokenSource? pausing;
     private bool isHeartbeatDue;
     private TimeSpan interval = UsualInterval;
-    private string? member; // null: to join
-    private string? joinId; // said with every attempt until one is answered
+    private string? member; // null until joined
+    private string? joinId; // sent with every join attempt until one gets a response
     private int epoch;
     private long heardAt;
 
-    /// <summary>What is read here now.</summary>
+    /// <summary>The assigned partitions, excluding those being revoked.</summary>
     public IReadOnlyList<PartitionName> Assignment
     {
         get
@@ -42,7 +42,7 @@ internal sealed partial class GroupMembership(GroupContext context)
         }
     }
 
-    /// <summary>Joins, unless that is done or under way.</summary>
+    /// <summary>Joins the group unless the membership is already running.</summary>
     public void Start()
     {
         lock (gate)
@@ -54,7 +54,7 @@ internal sealed partial class GroupMembership(GroupContext context)
         }
     }
 
-    /// <summary>Who this is, once it has joined.</summary>
+    /// <summary>Waits until the consumer has joined, and returns its member ID and epoch.</summary>
     public async Task<(string Member, int Epoch)> JoinedAsync(CancellationToken cancellationToken)
     {
         while (true)
@@ -75,10 +75,11 @@ internal sealed partial class GroupMembership(GroupContext context)
     }
 
     /// <summary>
-    /// The partition that messages came from. The node that was polled may know of an assignment before this member does, so the next sign of life is waited for; a partition that
-    /// it does not bring is not ours, and its messages are given back. So are, without waiting, those that were on their way when their partition was: others are read on meanwhile.
+    /// Resolves the partition of polled messages. The polled node may learn of an assignment before this member does, so an unknown
+    /// partition waits for a heartbeat. If it is still unassigned, its messages are released. Messages that were in flight when their
+    /// partition was released do not wait, so other partitions are not blocked.
     /// </summary>
-    /// <param name="topicId">Of the topic that they came from.</param>
+    /// <param name="topicId">The ID of the messages' topic.</param>
     public async ValueTask<HeldPartition> FindAsync(PartitionName name, string topicId, CancellationToken cancellationToken)
     {
         for (int beats = 0; ; beats++)
@@ -90,7 +91,7 @@ internal sealed partial class GroupMembership(GroupContext context)
                 {
                     if (partition.TopicId is { } known && known != topicId)
                     {
-                        partition.Revoke(); // the topic was deleted and made again: what is done of the former one says nothing of this one
+                        partition.Revoke(); // The topic was re-created, so the old progress does not apply.
                         owned[name] = partition = new HeldPartition(name);
                     }
 
@@ -108,7 +109,7 @@ internal sealed partial class GroupMembership(GroupContext context)
                 next = heard.Task;
             }
 
-            if (beats == 2) // the first may have been on its way
+            if (beats == 2) // the first heartbeat may already have been in flight
             {
                 HeldPartition foreign = new(name) { IsForeign = true };
                 foreign.Revoke();
@@ -120,7 +121,7 @@ internal sealed partial class GroupMembership(GroupContext context)
         }
     }
 
-    /// <summary>The next sign of life is due now.</summary>
+    /// <summary>Triggers an immediate heartbeat.</summary>
     public void HeartbeatNow()
     {
         lock (gate)
@@ -130,7 +131,7 @@ internal sealed partial class GroupMembership(GroupContext context)
         }
     }
 
-    /// <summary>Leaves the group. A member with an instance id only falls silent: it may return.</summary>
+    /// <summary>Leaves the group. A static member only stops sending heartbeats, so that it can rejoin.</summary>
     public async Task StopAsync()
     {
         await stopping.CancelAsync().ConfigureAwait(false);
@@ -152,7 +153,7 @@ internal sealed partial class GroupMembership(GroupContext context)
         }
         catch (GoQueueException)
         {
-            // The server notices the silence; what was not committed is delivered again.
+            // The session will time out, and uncommitted messages will be redelivered.
         }
     }
 
@@ -177,21 +178,21 @@ internal sealed partial class GroupMembership(GroupContext context)
             }
             catch (Exception)
             {
-                return; // stopped, whatever that made of the call
+                return; // ignore errors caused by stopping
             }
 
             await PauseAsync(pause).ConfigureAwait(false);
         }
     }
 
-    /// <summary>False when this member cannot go on.</summary>
+    /// <summary>Handles a failed join or heartbeat. Returns false if the error is fatal.</summary>
     private async Task<bool> RecoverAsync(Exception problem)
     {
         GoQueueException? failure = problem as GoQueueException;
         bool isOut = failure?.Code is ErrorCode.UnknownMember or ErrorCode.FencedMember or ErrorCode.UnknownGroup;
         if (member is not null && (isOut || context.Clock.Ticks - heardAt > context.Options.SessionTimeout.Ticks))
         {
-            await LoseAsync().ConfigureAwait(false); // others have the partitions by now, or will have them any moment
+            await LoseAsync().ConfigureAwait(false); // the partitions are or will soon be reassigned
         }
 
         if (isOut || failure?.IsRetriable == true)
@@ -233,8 +234,8 @@ internal sealed partial class GroupMembership(GroupContext context)
     }
 
     /// <summary>
-    /// Gives a sign of life, which the server answers when it has news or when the next one is due. While a partition is being given up there is nothing to wait for: the next
-    /// one follows when that is done. Answers how long the next has time.
+    /// Sends a long-polling heartbeat, which returns on a change or when the next heartbeat is due. During a revocation it does not
+    /// long-poll, because finishing the revocation triggers the next heartbeat. Returns the delay until the next heartbeat.
     /// </summary>
     private async Task<TimeSpan> HeartbeatAsync()
     {
@@ -243,7 +244,7 @@ internal sealed partial class GroupMembership(GroupContext context)
         bool mayWait;
         lock (gate)
         {
-            // In one look: what is given up after it hurries the next sign of life, and must not be taken for said in this one.
+            // Read this state atomically: a partition released later must trigger another heartbeat and not count as reported by this one.
             request.Owned.Partitions.Add(owned.Keys.Select(static name => new AssignedPartition { Topic = name.Topic, Partition = name.Partition }));
             mayWait = !owned.Values.Any(static partition => partition.IsRevoked);
             if (mayWait && !isHeartbeatDue)
@@ -263,7 +264,7 @@ internal sealed partial class GroupMembership(GroupContext context)
         }
         catch (OperationCanceledException) when (!stopping.IsCancellationRequested)
         {
-            return TimeSpan.Zero; // there is something to say before the server has news
+            return TimeSpan.Zero; // the long poll was cancelled to send a new heartbeat
         }
         finally
         {
@@ -292,7 +293,7 @@ internal sealed partial class GroupMembership(GroupContext context)
         }
     }
 
-    /// <summary>Ends early when hurried, also before it began.</summary>
+    /// <summary>Waits for the next heartbeat. Returns early if one is requested, even if the request came before this call.</summary>
     private async Task PauseAsync(TimeSpan longest)
     {
         using CancellationTokenSource pause = CancellationTokenSource.CreateLinkedTokenSource(stopping.Token);

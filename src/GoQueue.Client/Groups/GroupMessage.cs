@@ -24,10 +24,10 @@ public sealed class GroupMessage : ConsumedMessage
 
     internal LeaseRun Lease { get; }
 
-    /// <summary>Settled, but not by the user: it comes again, maybe elsewhere.</summary>
+    /// <summary>Whether the consumer lost the lease before the application settled the message, which will be redelivered.</summary>
     internal bool IsTakenAway => Lease.IsLost(Offset);
 
-    /// <summary>What counts against the bytes taken ahead.</summary>
+    /// <summary>The bytes charged to the prefetch limit.</summary>
     internal int Bytes => (Key?.Length ?? 0) + (Value?.Length ?? 0);
 
     /// <summary>The next message of the same key that waits for this one.</summary>

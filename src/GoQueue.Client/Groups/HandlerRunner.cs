@@ -3,17 +3,17 @@ using GoQueue.Client.Telemetry;
 
 namespace GoQueue.Client.Groups;
 
-/// <summary>Hands messages to the user's handler, several at a time, and settles them by how it ends.</summary>
+/// <summary>Runs the application's handler concurrently and settles each message according to the outcome.</summary>
 internal sealed class HandlerRunner(GroupContext context, MessageSource source, Func<GroupMessage, CancellationToken, Task> handler)
 {
     private static readonly TimeSpan LongestRest = TimeSpan.FromMinutes(1);
 
     private readonly KeyOrder? order = context.Options.HandlesInOrder ? new KeyOrder() : null;
     private readonly SemaphoreSlim taking = new(1, 1);
-    private readonly CancellationTokenSource cutting = new(); // for handlers that do not end in time
+    private readonly CancellationTokenSource cutting = new(); // cancels handlers that exceed the stop timeout
 
     /// <summary>Ends after <paramref name="stop"/>, when no handler runs any more.</summary>
-    /// <exception cref="GoQueueException">Polling failed for good.</exception>
+    /// <exception cref="GoQueueException">Polling failed with a non-retriable error.</exception>
     public async Task RunAsync(CancellationToken stop)
     {
         Task[] workers = [.. Enumerable.Range(0, context.Options.Concurrency).Select(_ => Task.Run(() => WorkAsync(stop), CancellationToken.None))];
@@ -24,7 +24,7 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
             await Task.WhenAny(working, stopped.Task).ConfigureAwait(false);
         }
 
-        // Nothing new; what nobody has begun goes back at once.
+        // Stop polling and immediately release the messages that have not been started.
         await source.StopAsync().ConfigureAwait(false);
         await Task.WhenAny(working, Task.Delay(context.Options.StopTimeout, context.Client.Time, cutting.Token)).ConfigureAwait(false);
         await cutting.CancelAsync().ConfigureAwait(false);
@@ -39,7 +39,7 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
             {
                 for (GroupMessage? message = first; message is not null; message = order?.End(message))
                 {
-                    // At the end what has not begun is left: it is given back.
+                    // When stopping, skip unstarted messages; they are released.
                     if (!stop.IsCancellationRequested && source.TryBegin(message))
                     {
                         await HandleAsync(message, stop).ConfigureAwait(false);
@@ -53,7 +53,9 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
         }
     }
 
-    /// <summary>A message that waits for none of its key. Nobody takes the next one before this one has its place in the order.</summary>
+    /// <summary>
+    /// Returns the next message whose key is idle. Workers take messages one at a time, so that they enter the per-key order in sequence.
+    /// </summary>
     private async ValueTask<GroupMessage?> NextAsync(CancellationToken stop)
     {
         if (order is null)
@@ -94,14 +96,14 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
             }
             catch (OperationCanceledException) when (cutting.IsCancellationRequested)
             {
-                message.Extend(TimeSpan.Zero); // cut off, which is not its fault
+                message.Extend(TimeSpan.Zero); // cancellation does not count as a failed attempt
                 return;
             }
             catch (Exception problem)
             {
                 failed = problem;
                 span.Failed(problem);
-                span?.Dispose(); // what follows is no part of it
+                span?.Dispose(); // exclude failure handling from the span
                 context.Options.OnHandlerFailed?.Invoke(message, problem);
                 if (!await MayRepeatAsync(message, problem, failures, stop).ConfigureAwait(false))
                 {
@@ -115,7 +117,7 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
         }
     }
 
-    /// <summary>Settles a message that failed; or, where those behind it have to wait for it, rests and answers true.</summary>
+    /// <summary>Settles a failed message or, if key order requires a local retry, waits for the backoff and returns true.</summary>
     private async Task<bool> MayRepeatAsync(GroupMessage message, Exception problem, int failures, CancellationToken stop)
     {
         string reason = $"{problem.GetType().Name}: {problem.Message}";
@@ -139,6 +141,6 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
             message.Nack(reason: reason);
         }
 
-        return !message.IsSettled; // its partition may have gone meanwhile
+        return !message.IsSettled; // the partition may have been lost during the backoff
     }
 }

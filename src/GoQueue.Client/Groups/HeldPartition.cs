@@ -2,7 +2,7 @@ using GoQueue.Threading;
 
 namespace GoQueue.Client.Groups;
 
-/// <summary>A partition that messages come from, as long as they do: one that leaves and returns is another one.</summary>
+/// <summary>A consumer's state for one partition. Each new assignment of the partition gets a new instance.</summary>
 internal sealed class HeldPartition(PartitionName name)
 {
     private volatile bool isRevoked;
@@ -10,13 +10,13 @@ internal sealed class HeldPartition(PartitionName name)
 
     public PartitionName Name => name;
 
-    /// <summary>Of the topic that its messages come from; null while none came. A topic made again under the same name is another one.</summary>
+    /// <summary>The ID of the messages' topic; null before the first message. A re-created topic has a different ID.</summary>
     public string? TopicId { get; set; }
 
-    /// <summary>Messages came from it, and it is not ours.</summary>
+    /// <summary>Whether messages arrived although the partition is not assigned to this member.</summary>
     public bool IsForeign { get; init; }
 
-    /// <summary>Nothing more is handed out of it.</summary>
+    /// <summary>Whether delivery from this partition has stopped.</summary>
     public bool IsRevoked => isRevoked;
 
     /// <summary>Set when a message of a revoked partition was settled.</summary>
@@ -29,7 +29,7 @@ internal sealed class HeldPartition(PartitionName name)
         set => Interlocked.Exchange(ref done, value);
     }
 
-    /// <summary>What of that was committed.</summary>
+    /// <summary>The last auto-committed offset.</summary>
     public long Committed { get; set; } = -1;
 
     public void Revoke() => isRevoked = true;

@@ -2,13 +2,15 @@ using GoQueue.Core;
 
 namespace GoQueue.Client.Groups;
 
-/// <summary>Lets one message of each key be worked on at a time; those behind it wait in a chain of their own, and hold up nobody else.</summary>
+/// <summary>
+/// Allows one message per key to be processed at a time. Later messages wait in a per-key chain without blocking other keys.
+/// </summary>
 internal sealed class KeyOrder
 {
     private readonly Lock gate = new();
-    private readonly Dictionary<uint, GroupMessage> lastOfKey = []; // by hash: two keys that share one wait for each other without need
+    private readonly Dictionary<uint, GroupMessage> lastOfKey = []; // By key hash; a collision only causes extra waiting.
 
-    /// <summary>False when it waits for others, whose <see cref="End"/> brings it.</summary>
+    /// <summary>Returns false if the message must wait. A later <see cref="End"/> call then returns it.</summary>
     public bool TryBegin(GroupMessage message)
     {
         if (message.Key is null)
@@ -30,7 +32,7 @@ internal sealed class KeyOrder
         }
     }
 
-    /// <summary>The message is done with; the next one of its key, if any waits.</summary>
+    /// <summary>Marks the message as finished and returns the next waiting message of its key, if any.</summary>
     public GroupMessage? End(GroupMessage message)
     {
         if (message.Key is null)
@@ -41,7 +43,7 @@ internal sealed class KeyOrder
         lock (gate)
         {
             GroupMessage? next = message.Follower;
-            message.Follower = null; // whoever keeps a message does not keep those behind it
+            message.Follower = null; // a retained message must not keep the rest of the chain alive
             if (next is null)
             {
                 lastOfKey.Remove(Murmur3.Hash(message.Key));

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace GoQueue.Client.Groups;
 
-/// <summary>Everything that is leased to one consumer and not settled: what is renewed while it lasts, and given back at the end.</summary>
+/// <summary>Tracks a consumer's unsettled leases, in order to renew them and to release them on shutdown.</summary>
 internal sealed class LeaseBook
 {
     private readonly ConcurrentDictionary<LeaseRun, bool> runs = new();
@@ -11,9 +11,9 @@ internal sealed class LeaseBook
 
     public void Remove(LeaseRun run) => runs.TryRemove(run, out _);
 
-    /// <summary>Gives back what is not settled, in offset order so that it comes again in that order.</summary>
-    /// <param name="alsoInHands">Also what the user has.</param>
-    /// <param name="partition">Only of this one; null for all.</param>
+    /// <summary>Releases unsettled messages in offset order, so that they are redelivered in order.</summary>
+    /// <param name="alsoInHands">Whether to include messages already delivered to the application.</param>
+    /// <param name="partition">The partition to release; null for all.</param>
     public void GiveBack(bool alsoInHands, HeldPartition? partition = null)
     {
         foreach (LeaseRun run in runs.Keys.Where(run => partition is null || run.Partition == partition).OrderBy(run => run.First))
@@ -25,7 +25,7 @@ internal sealed class LeaseBook
     /// <summary>Whether the user has messages of the partition that are not settled.</summary>
     public bool HasInHands(HeldPartition partition) => runs.Keys.Any(run => run.Partition == partition && run.IsInHands());
 
-    /// <summary>What is not settled is somebody else's.</summary>
+    /// <summary>Marks the partition's unsettled messages as lost.</summary>
     public void Lose(HeldPartition partition)
     {
         foreach (LeaseRun run in runs.Keys.Where(run => run.Partition == partition))
@@ -37,7 +37,7 @@ internal sealed class LeaseBook
         }
     }
 
-    /// <summary>Everything before that offset is done by other means.</summary>
+    /// <summary>Closes the leases below an offset locally, because a commit has covered them.</summary>
     public void CloseBefore(HeldPartition partition, long next)
     {
         foreach (LeaseRun run in runs.Keys.Where(run => run.Partition == partition && run.First < next))

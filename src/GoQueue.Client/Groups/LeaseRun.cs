@@ -3,11 +3,12 @@ using GoQueue.Contracts.V1;
 namespace GoQueue.Client.Groups;
 
 /// <summary>
-/// Consecutive messages that were leased together, with a bit for each that is not settled, one for each that the user has, and one for each that the user leased for longer. All members may be called from any thread.
+/// Consecutive messages leased together. Bitmaps track which are unsettled, delivered to the application, and explicitly extended.
+/// Thread-safe.
 /// </summary>
 internal sealed class LeaseRun
 {
-    /// <summary>For leases that no clock ends.</summary>
+    /// <summary>The expiry time of a lease without a timeout.</summary>
     public const long Never = long.MaxValue;
 
     private readonly LeaseBook book;
@@ -15,12 +16,12 @@ internal sealed class LeaseRun
     private readonly ulong[] open;
     private readonly ulong[] handedOut;
     private readonly ulong[] extended;
-    private ulong[]? lost; // rarely any
-    private int left = 1; // the one is who fills it, so that it stays in the book meanwhile
+    private ulong[]? lost; // allocated on first use
+    private int left = 1; // the initial 1 keeps the run registered while it is being filled
     private long expiresAt;
 
     /// <param name="now">Ticks of the client's clock.</param>
-    /// <param name="expiresAt">The same, or <see cref="Never"/>.</param>
+    /// <param name="expiresAt">The expiry time in ticks of the client's clock, or <see cref="Never"/>.</param>
     public LeaseRun(LeaseBook book, HeldPartition partition, SettleLane lane, string topicId, Lease lease, long now, long expiresAt)
     {
         this.book = book;
@@ -53,7 +54,7 @@ internal sealed class LeaseRun
 
     public long ReceivedAt { get; }
 
-    /// <summary>When the messages go to somebody else, unless renewed.</summary>
+    /// <summary>When the lease expires unless it is renewed.</summary>
     public long ExpiresAt => Interlocked.Read(ref expiresAt);
 
     public bool IsOpen(long offset) => (Volatile.Read(ref open[(int)(offset - First) >> 6]) & BitOf(offset)) != 0;
@@ -61,7 +62,7 @@ internal sealed class LeaseRun
     /// <summary>Whether the message was taken away before the user had settled it.</summary>
     public bool IsLost(long offset) => Volatile.Read(ref lost) is { } bits && (Volatile.Read(ref bits[(int)(offset - First) >> 6]) & BitOf(offset)) != 0;
 
-    /// <summary>A message of the run has come; false when it came before.</summary>
+    /// <summary>Marks a message as received. Returns false for a duplicate.</summary>
     public bool TryOpen(long offset)
     {
         if ((Interlocked.Or(ref open[(int)(offset - First) >> 6], BitOf(offset)) & BitOf(offset)) != 0)
@@ -73,15 +74,15 @@ internal sealed class LeaseRun
         return true;
     }
 
-    /// <summary>All messages of the run have come.</summary>
+    /// <summary>Signals that all messages of the run have been received.</summary>
     public void Filled() => CountDown();
 
-    /// <summary>To the user from here on; false when the message is not ours any more, or was given back.</summary>
+    /// <summary>Marks a message as delivered to the application. Returns false if its lease was lost or released.</summary>
     public bool TryHandOut(long offset, long now)
     {
         Interlocked.Or(ref handedOut[(int)(offset - First) >> 6], BitOf(offset));
 
-        // After the mark: whoever revokes looks for marks after that, so one of the two sees the other.
+        // Check after setting the bit. Revocation sets its flag and then reads the bits, so at least one side sees the other.
         if (!Partition.IsRevoked && ExpiresAt > now)
         {
             return IsOpen(offset);
@@ -105,10 +106,10 @@ internal sealed class LeaseRun
         return false;
     }
 
-    /// <summary>Null when the message was settled before.</summary>
+    /// <summary>Queues a settlement. Returns null if the message was already settled.</summary>
     public SettleBatch? Settle(long offset, in SettleOrder order) => TryClose(offset) ? Lane.Add(order, this, offset, 1) : null;
 
-    /// <summary>Not open any more, without telling the broker; false when it was so before.</summary>
+    /// <summary>Marks a message as settled without notifying the broker. Returns false if it already was.</summary>
     public bool TryClose(long offset)
     {
         if ((Interlocked.And(ref open[(int)(offset - First) >> 6], ~BitOf(offset)) & BitOf(offset)) == 0)
@@ -120,7 +121,7 @@ internal sealed class LeaseRun
         return true;
     }
 
-    /// <summary>As <see cref="TryClose"/>, without the user.</summary>
+    /// <summary>Like <see cref="TryClose"/>, but also marks the message as lost.</summary>
     public bool TryTakeAway(long offset)
     {
         if (!IsOpen(offset))
@@ -133,18 +134,18 @@ internal sealed class LeaseRun
             Interlocked.CompareExchange(ref lost, new ulong[open.Length], null);
         }
 
-        Interlocked.Or(ref lost[(int)(offset - First) >> 6], BitOf(offset)); // before: who sees it closed sees why
+        Interlocked.Or(ref lost[(int)(offset - First) >> 6], BitOf(offset)); // Set before closing, so that a reader also sees the reason.
         if (TryClose(offset))
         {
             return true;
         }
 
-        Interlocked.And(ref lost[(int)(offset - First) >> 6], ~BitOf(offset)); // the user was first
+        Interlocked.And(ref lost[(int)(offset - First) >> 6], ~BitOf(offset)); // the application settled it first
         return false;
     }
 
-    /// <summary>Gives back what is not settled.</summary>
-    /// <param name="alsoInHands">Also what the user has.</param>
+    /// <summary>Releases the unsettled messages.</summary>
+    /// <param name="alsoInHands">Whether to include messages already delivered to the application.</param>
     public void GiveBack(bool alsoInHands)
     {
         for (long offset = First; offset < End; offset++)
@@ -156,17 +157,17 @@ internal sealed class LeaseRun
         }
     }
 
-    /// <summary>Leases what is not settled for longer.</summary>
+    /// <summary>Renews the leases of the unsettled messages.</summary>
     public void Renew(TimeSpan visibility) => Lane.Add(SettleOrder.Renew(visibility), this, First, lease.Count);
 
-    /// <summary>Leases one message for longer, which is not renewed from then on.</summary>
+    /// <summary>Extends one message's lease and excludes it from automatic renewal.</summary>
     public void Extend(long offset, TimeSpan visibility)
     {
         Interlocked.Or(ref extended[(int)(offset - First) >> 6], BitOf(offset));
         Lane.Add(SettleOrder.Extend(visibility), this, offset, 1);
     }
 
-    /// <summary>What is to be renewed now.</summary>
+    /// <summary>Returns the ranges that need renewal.</summary>
     public IEnumerable<LeasePart> OpenParts()
     {
         for (long first = First; first < End; first++)
@@ -187,7 +188,7 @@ internal sealed class LeaseRun
 
     public void Renewed(long until) => Interlocked.Exchange(ref expiresAt, until);
 
-    /// <summary>What settles this part of the run.</summary>
+    /// <summary>Builds the protocol lease that identifies part of this run.</summary>
     public Lease PartOf(long first, int count) => new() { FirstOffset = first, Count = count, Delivery = lease.Delivery, Attempt = lease.Attempt };
 
     private ulong BitOf(long offset) => 1UL << (int)((offset - First) & 63);

@@ -6,7 +6,7 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Client.Groups;
 
-/// <content>One poll, and what it brought.</content>
+/// <content>Sends a poll and processes its response.</content>
 internal sealed partial class MessageSource
 {
     private async Task PollAsync(int messages, int bytes)
@@ -54,7 +54,7 @@ internal sealed partial class MessageSource
         }
         catch (OperationCanceledException) when (!cutting.IsCancellationRequested)
         {
-            // it leads nothing any more: another one is asked
+            // The node no longer leads any subscribed partition; poll another.
         }
         finally
         {
@@ -62,7 +62,7 @@ internal sealed partial class MessageSource
         }
     }
 
-    /// <summary>Consumers spread over the leaders; each of them answers for all.</summary>
+    /// <summary>Picks a random leader to spread the load. Any leader can serve all partitions.</summary>
     private Uri Choose()
     {
         Uri[] leaders = [.. context.Leaders()];
@@ -70,7 +70,10 @@ internal sealed partial class MessageSource
         return Array.Find(leaders, context.Caller.Nodes.MayTry) ?? context.Caller.Nodes.Any;
     }
 
-    /// <summary>False when messages came from a partition that is not known to be ours: should it be, they must come again.</summary>
+    /// <summary>
+    /// Processes a poll response. Returns false if it includes a partition not known to be assigned, whose messages must be redelivered if
+    /// it is.
+    /// </summary>
     private async Task<bool> TakeAsync(SharedBuffer answer, int asked, DateTimeOffset began)
     {
         bool areOurs = true;
@@ -109,7 +112,7 @@ internal sealed partial class MessageSource
         return areOurs;
     }
 
-    /// <summary>A poll waits until there is something; that counts too.</summary>
+    /// <summary>Records metrics and the receive span. The duration includes the long-poll wait.</summary>
     private void Tell(string topic, LeaseRun[] runs, List<GroupMessage>? linked, DateTimeOffset began)
     {
         MessageMetrics.Received(topic, context.Options.Group, runs.Sum(static run => (int)(run.End - run.First)), context.Client.Time.GetUtcNow() - began);
@@ -136,7 +139,7 @@ internal sealed partial class MessageSource
 
     /// <summary>Puts the leased messages into the queue; the batches may hold others.</summary>
     /// <param name="runs">In offset order.</param>
-    /// <param name="linked">Gets them too, for the span of the poll; null when nobody wants it.</param>
+    /// <param name="linked">Collects the messages for the poll's span; null if tracing is off.</param>
     private void Decode(ReadOnlySpan<byte> batches, LeaseRun[] runs, PartitionName partition, List<GroupMessage>? linked)
     {
         int at = 0;
@@ -169,7 +172,7 @@ internal sealed partial class MessageSource
         }
     }
 
-    /// <summary>The first run that ends behind the offset. Batches come in order, except that one may come twice.</summary>
+    /// <summary>Finds the first run that ends after the offset. Batches arrive in order, but one may arrive twice.</summary>
     private static int Find(LeaseRun[] runs, int at, long offset)
     {
         at = at > 0 && offset < runs[at - 1].End ? 0 : at;

@@ -11,12 +11,12 @@ namespace GoQueue.Client.Groups;
 /// <summary>The messages of one enumeration, polled ahead as far as <see cref="PrefetchWindow"/> allows. Any number of readers.</summary>
 internal sealed partial class MessageSource(GroupContext context, GroupMembership? membership)
 {
-    /// <summary>How long a node keeps a poll while there is nothing.</summary>
+    /// <summary>The long-poll wait time.</summary>
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// At the end, how long the last poll may take. Messages that are on their way when it is cut off stay leased until their time is over, and one with something to say answers
-    /// at once.
+    /// The grace period for the last poll when stopping. Cancelling a poll leaves its in-flight messages leased until they expire, and a
+    /// poll that has messages returns immediately.
     /// </summary>
     private static readonly TimeSpan LastPoll = TimeSpan.FromMilliseconds(100);
 
@@ -27,15 +27,16 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
     private readonly List<IDisposable> watches = [];
     private readonly Dictionary<PartitionName, HeldPartition> shared = [];
     private volatile bool isStopping;
-    private string received = ""; // as the last answer said it, so that what another one held comes again when it was lost
+    // Token from the last response. Sending it back lets the broker redeliver the messages of a lost response.
+    private string received = "";
     private volatile Uri? polled;
     private CancellationTokenSource? moving;
     private Task running = Task.CompletedTask;
 
     public void Start() => running = Task.Run(RunAsync);
 
-    /// <summary>The next message, which is then begun or given back; null at the end.</summary>
-    /// <exception cref="GoQueueException">Polling failed for good.</exception>
+    /// <summary>Returns the next message, which the caller must start or release, or null at the end.</summary>
+    /// <exception cref="GoQueueException">Polling failed with a non-retriable error.</exception>
     public async ValueTask<GroupMessage?> NextAsync(CancellationToken cancellationToken)
     {
         if (!queue.Reader.TryRead(out GroupMessage? message))
@@ -55,12 +56,12 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
         return message;
     }
 
-    /// <summary>The same when there is one now.</summary>
+    /// <summary>Takes the next message if one is available without waiting.</summary>
     public bool TryNext([MaybeNullWhen(false)] out GroupMessage message)
     {
         if (!queue.Reader.TryRead(out message))
         {
-            window.RanDry(); // who takes many at once would get one at a time for ever: the next one comes while those are worked on
+            window.RanDry(); // Otherwise the window would never grow for a batch reader, whose next message arrives during processing.
             return false;
         }
 
@@ -68,19 +69,19 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
         return true;
     }
 
-    /// <summary>To the user from here on; false when it is somebody else's by now.</summary>
+    /// <summary>Marks a message as delivered to the application. Returns false if its lease was lost.</summary>
     public bool TryBegin(GroupMessage message)
     {
         window.Began(message);
         if (message.Lease.Returned?.Holds(message) == true)
         {
-            message.Lease.TryClose(message.Offset); // it comes again, behind the one that was returned
+            message.Lease.TryClose(message.Offset); // redelivered after the returned message with the same key
         }
 
         return message.Lease.TryHandOut(message.Offset, context.Clock.Ticks);
     }
 
-    /// <summary>Readers get what is there, and then this.</summary>
+    /// <summary>Stops polling. Readers receive the queued messages and then this exception.</summary>
     public void Fail(Exception problem)
     {
         queue.Writer.TryComplete(problem);
@@ -88,7 +89,7 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
         window.Stop();
     }
 
-    /// <summary>Ends polling and gives back what nobody has begun. Readers get nothing more.</summary>
+    /// <summary>Stops polling and releases unstarted messages. Readers receive no more messages.</summary>
     public async Task StopAsync()
     {
         isStopping = true;
@@ -98,14 +99,14 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
         await running.ConfigureAwait(false);
         while (queue.Reader.TryRead(out _))
         {
-            // given back below, in order
+            // released below, in order
         }
 
         context.Leases.GiveBack(alsoInHands: false);
         watches.ForEach(static watch => watch.Dispose());
     }
 
-    /// <summary>Never throws: what ends polling ends the queue.</summary>
+    /// <summary>The poll loop. Never throws; a failure completes the queue.</summary>
     private async Task RunAsync()
     {
         try
@@ -138,13 +139,13 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
         }
     }
 
-    /// <summary>Throws what is not worth another try.</summary>
+    /// <summary>Backs off after a failed poll, or throws if the error is not retriable.</summary>
     private async Task RecoverAsync(Exception problem, int failures)
     {
         GoQueueException failure = GrpcChannel.Translate(polled, problem);
         if (membership is not null && failure.Code is ErrorCode.UnknownMember or ErrorCode.FencedMember)
         {
-            membership.HeartbeatNow(); // its next sign of life says what is true
+            membership.HeartbeatNow(); // the heartbeat refreshes the membership
         }
         else if (!failure.IsRetriable)
         {
@@ -180,7 +181,10 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
         }
     }
 
-    /// <summary>Learns who leads a topic that only a pattern meant, so that its messages are settled there. Never throws: any node passes on what it is told.</summary>
+    /// <summary>
+    /// Loads the metadata of a topic matched by a pattern, so that settlements go to its leaders. Never throws, because any node can
+    /// forward them.
+    /// </summary>
     private async ValueTask MeetAsync(string topic)
     {
         if (context.Topics.Contains(topic))
@@ -196,11 +200,11 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
         }
         catch (Exception problem) when (problem is GoQueueException or OperationCanceledException)
         {
-            // tried again with its next messages
+            // Retried when the topic's next messages arrive.
         }
     }
 
-    /// <summary>A node that leads nothing of what is read any more may be gone without a word.</summary>
+    /// <summary>Cancels a poll to a node that no longer leads any subscribed partition, because that node may be down.</summary>
     private void LayoutChanged(TopicLayout layout)
     {
         if (polled is { } address && context.Leaders().ToArray() is { Length: > 0 } leaders && !leaders.Contains(address))

@@ -4,7 +4,10 @@ using GoQueue.Contracts.V1;
 
 namespace GoQueue.Client.Groups;
 
-/// <summary><c>goqueue.v1.LeasedBatches</c> with the record batches as places in the received buffer: topic 1, batches 2 (repeated), leases 3.</summary>
+/// <summary>
+/// <c>goqueue.v1.LeasedBatches</c>, with the record batches as ranges of the receive buffer. Fields: topic 1, batches 2 (repeated), leases
+/// 3.
+/// </summary>
 internal sealed record PolledBatches(string Topic, IReadOnlyList<Range> Batches, PartitionLeases Leases)
 {
     /// <summary>The partitions of a <c>GroupsPollResponse</c>, field 2.</summary>
@@ -28,7 +31,7 @@ internal sealed record PolledBatches(string Topic, IReadOnlyList<Range> Batches,
         return partitions;
     }
 
-    /// <summary>What goes back with the next poll, field 3.</summary>
+    /// <summary>Reads the token (field 3) to send back with the next poll.</summary>
     public static string ReceivedOf(ReadOnlySpan<byte> answer)
     {
         ProtoReader reader = new(answer);

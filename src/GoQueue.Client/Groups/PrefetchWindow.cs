@@ -3,33 +3,33 @@ using GoQueue.Threading;
 namespace GoQueue.Client.Groups;
 
 /// <summary>
-/// How many messages are taken ahead. It doubles when the reader found nothing though there was more, and halves when a message had to wait for the reader for longer than a
-/// second: a quick consumer is never idle, and a slow one leaves work to the others of its group.
+/// An adaptive prefetch limit. It doubles when the queue runs empty although the broker had more, and halves when a message waits in the
+/// queue for over a second. A fast consumer thus stays busy, and a slow one leaves work for the rest of its group.
 /// </summary>
 internal sealed class PrefetchWindow(int mostMessages, int mostBytes, ClientClock clock)
 {
     private static readonly long LongestWait = TimeSpan.FromSeconds(1).Ticks;
 
-    /// <summary>Bytes of one answer.</summary>
+    /// <summary>The maximum response size in bytes.</summary>
     private const int MostAtOnce = 4 << 20;
 
     private readonly Lock gate = new();
     private readonly AsyncSignal room = new();
     private int size = 1;
     private int waiting;
-    private int had = int.MaxValue; // after the last answer
+    private int had = int.MaxValue; // queue length after the last response
     private long bytes;
     private long shrunkAt = -1;
     private bool hadMore;
     private bool isStopped;
 
     /// <summary>
-    /// Half of what there was is done. That is less than half of the window where the broker gives no more, because of what it has leased to this consumer already: who asks at once
-    /// gets the few messages that the last acknowledgement made room for, again and again.
+    /// Whether half of the prefetched messages have been consumed. They may be fewer than the window if the broker's in-flight limit
+    /// applies. Polling sooner would repeatedly fetch only the few messages that the last acknowledgement allows.
     /// </summary>
     private bool HasRoom => isStopped || (waiting * 2 <= Math.Min(size, had) && bytes * 2 <= mostBytes);
 
-    /// <summary>Waits until there is room, and answers how much to ask for. One caller at a time.</summary>
+    /// <summary>Waits for free capacity and returns how much to request. One caller at a time.</summary>
     public async ValueTask<(int Messages, int Bytes)> WaitAsync()
     {
         while (true)
@@ -46,7 +46,7 @@ internal sealed class PrefetchWindow(int mostMessages, int mostBytes, ClientCloc
         }
     }
 
-    /// <summary>The wait is over, room or not.</summary>
+    /// <summary>Ends the wait regardless of capacity.</summary>
     public void Stop()
     {
         lock (gate)
@@ -57,7 +57,7 @@ internal sealed class PrefetchWindow(int mostMessages, int mostBytes, ClientCloc
         room.Set();
     }
 
-    /// <summary>Before a message can be taken by the reader.</summary>
+    /// <summary>Counts a message. Call this before making it available to readers.</summary>
     public void Received(GroupMessage message)
     {
         lock (gate)
@@ -67,7 +67,7 @@ internal sealed class PrefetchWindow(int mostMessages, int mostBytes, ClientCloc
         }
     }
 
-    /// <summary>An answer was received, and its messages follow; with as many as asked for, there may be more.</summary>
+    /// <summary>Records a response before its messages are counted. A full response means that the broker may have more.</summary>
     public void Received(int messages, int asked)
     {
         lock (gate)
@@ -102,7 +102,7 @@ internal sealed class PrefetchWindow(int mostMessages, int mostBytes, ClientCloc
             if (now - receivedAt > LongestWait && receivedAt >= shrunkAt)
             {
                 size = Math.Max(1, size / 2);
-                shrunkAt = now; // what came before waits for as long without being news
+                shrunkAt = now; // messages received earlier must not shrink the window again
             }
 
             hasRoom = HasRoom;

@@ -4,8 +4,8 @@ using GoQueue.Core;
 namespace GoQueue.Client.Groups;
 
 /// <summary>
-/// Keys of which a message was returned to a group that keeps their order, for what one answer brought of a partition: the broker took back those behind it, and brings them again
-/// after it.
+/// For a key-ordered group, tracks the keys with a nacked or released message within one partition's poll response. The broker revokes the
+/// later messages of such a key and redelivers them in order.
 /// </summary>
 internal sealed class ReturnedKeys
 {
@@ -19,7 +19,7 @@ internal sealed class ReturnedKeys
         }
     }
 
-    /// <summary>Whether the message is not this consumer's any more.</summary>
+    /// <summary>Returns whether the broker has revoked the message's lease.</summary>
     public bool Holds(GroupMessage message) =>
         !offsets.IsEmpty && message.Key is { } key && offsets.TryGetValue(Murmur3.Hash(key), out long returned) && message.Offset > returned;
 }

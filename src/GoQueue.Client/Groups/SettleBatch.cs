@@ -1,21 +1,24 @@
 namespace GoQueue.Client.Groups;
 
 /// <summary>Consecutive messages of a run.</summary>
-/// <param name="MayHold">It was told before, and whether that held is not known.</param>
-/// <param name="IsAlone">Not to be joined with its neighbours.</param>
+/// <param name="MayHold">Whether an earlier attempt had an unknown outcome.</param>
+/// <param name="IsAlone">Whether the range must not be merged with adjacent ranges.</param>
 internal readonly record struct LeasePart(LeaseRun Run, long First, int Count, bool MayHold = false, bool IsAlone = false);
 
-/// <summary>Messages with the same order that travel together. Grows under the lane's lock; once taken, only the lane's task touches it.</summary>
+/// <summary>
+/// Messages with the same settlement that are sent together. The batch grows under the batcher's lock; once dequeued, only the batcher's
+/// task accesses it.
+/// </summary>
 internal sealed class SettleBatch(SettleOrder order, List<LeasePart> told)
 {
     private readonly List<LeasePart> parts = told;
     private readonly TaskCompletionSource answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private SettleBatch? rest; // what is told again
+    private SettleBatch? rest; // the ranges being retried
     private List<(LeasePart Part, GoQueueException Failure)>? failures;
 
     public SettleOrder Order => order;
 
-    /// <summary>Completes when all is answered or given up; never fails.</summary>
+    /// <summary>Completes when every range is confirmed or has finally failed. Never throws.</summary>
     public async Task AnsweredAsync()
     {
         for (SettleBatch? batch = this; batch is not null; batch = batch.rest)
@@ -24,7 +27,7 @@ internal sealed class SettleBatch(SettleOrder order, List<LeasePart> told)
         }
     }
 
-    /// <summary>Waits until what was told of that message is answered or given up, and answers why it does not hold; null when it does.</summary>
+    /// <summary>Waits for the final outcome of one message's settlement. Returns the error, or null on success.</summary>
     public async Task<GoQueueException?> OutcomeAsync(LeaseRun run, long offset)
     {
         SettleBatch batch = this;
@@ -50,7 +53,7 @@ internal sealed class SettleBatch(SettleOrder order, List<LeasePart> told)
         parts.Add(new LeasePart(run, first, count));
     }
 
-    /// <summary>By partition and offset, neighbours joined.</summary>
+    /// <summary>Returns the ranges sorted by partition and offset, with adjacent ranges merged.</summary>
     public List<LeasePart> PartsInOrder()
     {
         List<LeasePart> inOrder = [.. order.Settlement == Settlement.Renew ? parts.SelectMany(part => part.Run.OpenParts()) : parts];
@@ -78,7 +81,7 @@ internal sealed class SettleBatch(SettleOrder order, List<LeasePart> told)
 
     public void Failed(in LeasePart part, GoQueueException failure) => (failures ??= []).Add((part, failure));
 
-    /// <param name="toldAgain">The part that has no answer yet; null when all is answered.</param>
+    /// <param name="toldAgain">The batch of ranges to retry, or null if there are none.</param>
     public void Finish(SettleBatch? toldAgain)
     {
         rest = toldAgain;

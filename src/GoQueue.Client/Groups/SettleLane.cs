@@ -7,18 +7,18 @@ using ErrorCode = GoQueue.Core.ErrorCode;
 namespace GoQueue.Client.Groups;
 
 /// <summary>
-/// Tells the leader of some partitions what becomes of their messages. One request at a time: what comes meanwhile goes with the next, so that batches form by
-/// themselves and nothing waits for a timer. What has to be tried again does not hold up the rest, nor does a leader that does not answer: then any node passes on what it is told.
+/// Sends settlements to one leader. One request is in flight at a time and later settlements join the next, so batches form without a
+/// timer. Retries run separately and do not block new settlements. If the leader is unreachable, any node forwards them.
 /// </summary>
 internal sealed class SettleLane(GroupContext context, Uri leader)
 {
-    /// <summary>Leases in one request (proto/goqueue/v1/groups.proto).</summary>
+    /// <summary>The maximum number of leases per request (proto/goqueue/v1/groups.proto).</summary>
     private const int MaxLeases = 10_000;
 
-    /// <summary>Settling twice does no harm, so a node that is silent for this long is not waited for.</summary>
+    /// <summary>The timeout of one attempt. It can be short, because settling twice is harmless.</summary>
     private static readonly TimeSpan LongestTry = TimeSpan.FromSeconds(10);
 
-    /// <summary>Then the lease is long over, or nobody can be reached.</summary>
+    /// <summary>The total retry time. After that, the lease has long expired or no node is reachable.</summary>
     private static readonly TimeSpan LongestRetry = TimeSpan.FromMinutes(1);
 
     private readonly Lock gate = new();
@@ -49,7 +49,7 @@ internal sealed class SettleLane(GroupContext context, Uri leader)
         }
     }
 
-    /// <summary>Completes when everything that was added before is answered or given up.</summary>
+    /// <summary>Completes when all earlier settlements have been confirmed or have finally failed.</summary>
     public Task FlushAsync()
     {
         lock (gate)
@@ -85,7 +85,7 @@ internal sealed class SettleLane(GroupContext context, Uri leader)
         }
     }
 
-    /// <summary>Never throws. Any node will do: it passes on what it does not lead.</summary>
+    /// <summary>Retries through any node, which forwards to the leader. Never throws.</summary>
     private async Task RetryAsync(SettleBatch? rest)
     {
         long until = context.Clock.Ticks + LongestRetry.Ticks;
@@ -96,7 +96,7 @@ internal sealed class SettleLane(GroupContext context, Uri leader)
         }
     }
 
-    /// <summary>One request, more only for very many leases. Never throws; answers what is to be told again.</summary>
+    /// <summary>Sends a batch, in several requests only if it has too many leases. Returns the ranges to retry. Never throws.</summary>
     private async Task<SettleBatch?> TryAsync(SettleBatch batch, Uri address, bool isLast = false)
     {
         List<LeasePart> again = [];
@@ -114,7 +114,7 @@ internal sealed class SettleLane(GroupContext context, Uri leader)
             }
             catch (Exception problem)
             {
-                // Refused as a whole, or everything for the same reason; or not heard of.
+                // The whole request was rejected, all leases failed for the same reason, or no response arrived.
                 GoQueueException failure = GrpcChannel.Translate(address, problem);
                 if (failure.Code is ErrorCode.Unreachable or ErrorCode.Timeout)
                 {
@@ -148,7 +148,7 @@ internal sealed class SettleLane(GroupContext context, Uri leader)
         return new GoQueueException(error.Code, error.Detail);
     }
 
-    /// <param name="again">Takes what is worth another try; null when there will be none.</param>
+    /// <param name="again">Collects the ranges to retry; null on the last attempt.</param>
     private void Judge(SettleBatch batch, in LeasePart part, GoQueueException? failure, long sentAt, List<LeasePart>? again)
     {
         bool isLonger = batch.Order.Settlement is Settlement.Extend or Settlement.Renew;
@@ -164,7 +164,7 @@ internal sealed class SettleLane(GroupContext context, Uri leader)
 
         if (part.Count > 1 && failure.Code is ErrorCode.UnknownReceipt or ErrorCode.LeaseExpired && batch.Order.Settlement != Settlement.Renew && again is not null)
         {
-            // Refused together, perhaps for one of them.
+            // One message may have caused the whole range to fail, so retry each separately.
             for (int i = 0; i < part.Count; i++)
             {
                 again.Add(part with { First = part.First + i, Count = 1, IsAlone = true });
@@ -188,12 +188,12 @@ internal sealed class SettleLane(GroupContext context, Uri leader)
         batch.Failed(part, failure);
         if (batch.Order.Settlement == Settlement.Renew)
         {
-            part.Run.Renewed(0); // somebody else's by now
+            part.Run.Renewed(0); // the lease is lost
         }
 
         if (batch.Order.Settlement is Settlement.Renew or Settlement.GiveBack)
         {
-            return; // nothing that the user has told
+            return; // not reported, because the consumer issues these itself
         }
 
         try

@@ -1,25 +1,25 @@
 namespace GoQueue.Client.Groups;
 
-/// <summary>What becomes of a message.</summary>
+/// <summary>The ways to settle a message.</summary>
 internal enum Settlement
 {
     Ack,
     Nack,
     Reject,
 
-    /// <summary>To anybody at once, without counting as a failure.</summary>
+    /// <summary>Releases the message for immediate redelivery without counting a failure.</summary>
     GiveBack,
 
-    /// <summary>Leased for longer, as the user said.</summary>
+    /// <summary>Extends the lease at the application's request.</summary>
     Extend,
 
-    /// <summary>Leased for longer by ourselves, as far as it is still open when that is sent.</summary>
+    /// <summary>Automatically renews the leases that are still unsettled when the request is sent.</summary>
     Renew,
 }
 
-/// <summary>What is to be told of messages; those of the same order travel in one request.</summary>
-/// <param name="Millis">Until the next delivery, or of the lease.</param>
-/// <param name="At">Instead: when the next delivery is, ms since 1970.</param>
+/// <summary>A settlement and its parameters. Messages with equal values share a request.</summary>
+/// <param name="Millis">The redelivery delay or the lease duration.</param>
+/// <param name="At">An absolute redelivery time in Unix milliseconds, instead of a delay.</param>
 internal readonly record struct SettleOrder(Settlement Settlement, long? Millis = null, string? Reason = null, long? At = null)
 {
     private const int MaxReason = 1000;

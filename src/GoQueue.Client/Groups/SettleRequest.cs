@@ -7,11 +7,11 @@ using ErrorCode = GoQueue.Core.ErrorCode;
 
 namespace GoQueue.Client.Groups;
 
-/// <summary>The four calls that settle. Their answers are the same.</summary>
+/// <summary>Sends the four settlement calls, which share one response format.</summary>
 internal static class SettleRequest
 {
-    /// <param name="parts">By partition and offset. One result for each, in this order.</param>
-    /// <exception cref="GoQueueException">The call was refused, timed out or did not get through.</exception>
+    /// <param name="parts">The ranges, sorted by partition and offset. The results have the same order.</param>
+    /// <exception cref="GoQueueException">The call was rejected, timed out or could not connect.</exception>
     public static async Task<IList<SettleResult>> SendAsync(
         GrpcChannel channel, string group, SettleOrder order, LeasePart[] parts, TimeSpan longest, CancellationToken cancellationToken)
     {

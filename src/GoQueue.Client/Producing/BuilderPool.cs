@@ -3,10 +3,10 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Client.Producing;
 
-/// <summary>Encoders with their grown arrays, kept for the next batch. Any thread; the producer disposes it.</summary>
+/// <summary>Pools batch builders and their buffers. Thread-safe. The producer disposes it.</summary>
 internal sealed class BuilderPool : IDisposable
 {
-    /// <summary>What the arrays of idle encoders may take together.</summary>
+    /// <summary>The maximum total buffer size of idle builders.</summary>
     public const long MaxIdleBytes = 16 << 20;
 
     private readonly ConcurrentQueue<RecordBatchBuilder> idle = new();

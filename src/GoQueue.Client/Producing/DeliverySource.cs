@@ -11,7 +11,7 @@ internal sealed class DeliverySource(DeliverySource.Pool pool) : IValueTaskSourc
 {
     private ManualResetValueTaskSourceCore<DeliveryReport> core = new() { RunContinuationsAsynchronously = true };
 
-    /// <summary>The next message of the same batch that somebody waits for.</summary>
+    /// <summary>The next awaited message of the same batch.</summary>
     public DeliverySource? Next { get; set; }
 
     /// <summary>Position in the batch.</summary>

@@ -1,8 +1,8 @@
 namespace GoQueue.Client.Producing;
 
 /// <summary>
-/// Somebody who waits for a number of batches. Later waiters of the same batch chain to earlier ones by <see cref="After"/>, so a batch
-/// holds one of them only.
+/// Links a batch to a pending flush. Waiters on the same batch form a list through <see cref="After"/>, so the batch stores only one
+/// reference.
 /// </summary>
 internal sealed class FlushWaiter(FlushRequest request, FlushWaiter? after)
 {
@@ -15,7 +15,7 @@ internal sealed class FlushWaiter(FlushRequest request, FlushWaiter? after)
         }
     }
 
-    /// <summary>Who waits for the first batch waits for the other one, too.</summary>
+    /// <summary>Makes every flush in this list also wait for another batch.</summary>
     public void WaitAlsoFor(ProducerBatch batch)
     {
         for (FlushWaiter? waiter = this; waiter is not null; waiter = waiter.After)
@@ -35,7 +35,10 @@ internal sealed class FlushWaiter(FlushRequest request, FlushWaiter? after)
     private FlushWaiter? After => after;
 }
 
-/// <summary>One call of flush over all loops. Starts with a count of one per loop, so that it cannot finish before every loop has looked.</summary>
+/// <summary>
+/// One flush call across all publish loops. The count starts at one per loop, so the flush cannot finish before every loop has registered
+/// its batches.
+/// </summary>
 internal sealed class FlushRequest(int loops)
 {
     private readonly TaskCompletionSource finished = new(TaskCreationOptions.RunContinuationsAsynchronously);

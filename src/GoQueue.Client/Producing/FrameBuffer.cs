@@ -3,12 +3,12 @@ using System.Buffers;
 namespace GoQueue.Client.Producing;
 
 /// <summary>
-/// The frames of the next write, in one piece. What was taken stays untouched until the next <see cref="GetSpan"/>, which the loop calls only
-/// after that write is over.
+/// A contiguous buffer for the frames of the next write. Returned data stays valid until the next <see cref="GetSpan"/>, which the loop
+/// calls only after the write completes.
 /// </summary>
 internal sealed class FrameBuffer : IDisposable
 {
-    /// <summary>First size; larger batches make it grow, and it stays as large as the largest write.</summary>
+    /// <summary>The initial size. The buffer grows to fit the largest write and never shrinks.</summary>
     private const int UsualBytes = 512 << 10;
 
     private byte[] array = [];

@@ -19,10 +19,12 @@ namespace GoQueue.Client;
 /// </remarks>
 public sealed class GoQueueProducer : IAsyncDisposable
 {
-    /// <summary>Topics one producer writes to; the bound keeps a mistake, such as a topic name per message, from eating the memory.</summary>
+    /// <summary>
+    /// The maximum number of topics per producer. It bounds memory if, for example, a bug uses a new topic name for each message.
+    /// </summary>
     private const int MaxTopics = 10_000;
 
-    /// <summary>What a message takes beyond its key, value and headers, roughly.</summary>
+    /// <summary>The approximate per-message overhead beyond key, value and headers.</summary>
     private const int OverheadBytes = 24;
 
     private readonly ProducerContext context;
@@ -65,7 +67,7 @@ public sealed class GoQueueProducer : IAsyncDisposable
     public ValueTask<DeliveryReport> SendAsync(string topic, in ProducerMessage message, CancellationToken cancellationToken = default) =>
         MessageSpans.AreWanted ? SendTracedAsync(topic, message, cancellationToken) : SendUntracedAsync(topic, message, cancellationToken);
 
-    /// <summary>Runs up to the hand-over at once, so that the order of messages stays.</summary>
+    /// <summary>Sends with a span. Runs synchronously until the message is enqueued, which preserves send order.</summary>
     private async ValueTask<DeliveryReport> SendTracedAsync(string topic, ProducerMessage message, CancellationToken cancellationToken)
     {
         using Activity? span = MessageSpans.Send("send", topic, ref message);
@@ -92,7 +94,7 @@ public sealed class GoQueueProducer : IAsyncDisposable
             long size = SizeOf(message);
             if (!route.TrySend(message, 0, source, size))
             {
-                _ = Wait(route, message, 0, source, size, cancellationToken); // its end comes through the source
+                _ = Wait(route, message, 0, source, size, cancellationToken); // the source reports the result
             }
         }
         catch (Exception refusal) when (refusal is GoQueueException or OperationCanceledException or ObjectDisposedException)
@@ -170,7 +172,7 @@ public sealed class GoQueueProducer : IAsyncDisposable
         bool isTaken = RouteTo(topic).TrySend(traced, tag, null, SizeOf(traced));
         if (!isTaken && span is not null)
         {
-            span.ActivityTraceFlags &= ~ActivityTraceFlags.Recorded; // it comes again
+            span.ActivityTraceFlags &= ~ActivityTraceFlags.Recorded; // the caller will retry
         }
 
         return isTaken;
@@ -244,13 +246,16 @@ public sealed class GoQueueProducer : IAsyncDisposable
         context.Builders.Dispose();
     }
 
-    /// <summary>What follows belongs to this transaction. Nothing of another one may be on its way.</summary>
+    /// <summary>Assigns subsequent sends to this transaction. No messages of another transaction may be pending.</summary>
     internal void Enter(ProducerTransaction transaction) => context.Transaction = transaction;
 
-    /// <summary>Fails what is still on its way.</summary>
+    /// <summary>Fails the transaction's pending messages.</summary>
     internal Task LeaveTransactionAsync(GoQueueException because) => Task.WhenAll(loops.Select(loop => loop.LeaveTransactionAsync(because)));
 
-    /// <summary>Takes messages without sending the first ones alone. Answers how many were taken before there was no room, or the topic was not known.</summary>
+    /// <summary>
+    /// Enqueues messages while holding batches open, so that the first are not sent alone. Stops if the buffer is full or metadata is
+    /// missing. Returns the index of the first message not accepted.
+    /// </summary>
     internal int EnqueueTogether(string topic, IReadOnlyList<ProducerMessage> messages, int from, long firstTag)
     {
         context.HoldDrafts(1);
@@ -275,7 +280,7 @@ public sealed class GoQueueProducer : IAsyncDisposable
     {
         foreach (Task waiting in routes.Values.SelectMany(route => route.WaitingNow()))
         {
-            // A send that was not accepted has told its caller.
+            // A rejected send reports the error to its own caller.
             await waiting.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellationToken.ThrowIfCancellationRequested();
         }
@@ -333,7 +338,7 @@ public sealed class GoQueueProducer : IAsyncDisposable
         return send.Over;
     }
 
-    /// <summary>On a loop, after it settled something.</summary>
+    /// <summary>Resumes waiting sends. Called by a publish loop after it has settled batches.</summary>
     private void RoomFreed()
     {
         if (context.WaitingSends == 0 || !context.Memory.HasRoomAgain)

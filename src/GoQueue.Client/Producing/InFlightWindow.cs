@@ -2,36 +2,37 @@ using GoQueue.Core;
 
 namespace GoQueue.Client.Producing;
 
-/// <summary>What an answer means for the batch it belongs to.</summary>
+/// <summary>The effect of a response on its batch.</summary>
 internal enum AnswerVerdict
 {
     /// <summary>Stored: settle it as delivered.</summary>
     Delivered,
 
-    /// <summary>Refused for good: settle it as failed.</summary>
+    /// <summary>Permanently rejected: settle the batch as failed.</summary>
     Failed,
 
-    /// <summary>It stays in the window and is sent again.</summary>
+    /// <summary>The batch stays in the window and is retried.</summary>
     Kept,
 
-    /// <summary>It was settled before.</summary>
+    /// <summary>The batch was already settled.</summary>
     Ignored,
 }
 
 /// <summary>
-/// The batches of one partition that are sent and not settled, in sequence order, and the identity they carry: the client's half of
-/// docs/rules.md I1 to I4. Pure: no clock, no I/O; the publish loop owns it.
+/// A partition's sent but unsettled batches in sequence order, with their producer identity (ID and epoch). Implements the client side of
+/// docs/rules.md I1 to I4. It uses no clock or I/O and is owned by the publish loop.
 /// </summary>
 /// <remarks>
-/// <para>A batch that has to go again stops new ones until nothing is outstanding; then everything unsettled goes again in sequence order under
-/// the same identity, so a batch that was stored after all is recognised by the broker.</para>
-/// <para>A batch that leaves the window without being stored leaves a gap, which the broker answers with out-of-order for those behind it. Such a
-/// batch is certainly not stored, and it may get a new identity: the epoch is raised on this partition only and sequences start again at 0.
-/// Raising the epoch also fences late copies of old batches (I2). A batch whose outcome is unknown keeps its identity until a definite answer.</para>
-/// <para>Out-of-order for the first batch in flight, with no gap of our own making before it, means that the broker lost acknowledged messages;
-/// that batch fails and says so.</para>
-/// <para>A broker that knows nothing of a producer accepts any sequence (I3), so until the first acknowledgement under an identity only one
-/// batch is in flight: otherwise the second could be taken after the first was refused.</para>
+/// <para>A pending retry blocks new batches until no response is outstanding. All unsettled batches are then resent in sequence order under
+/// the same identity, so the broker detects any duplicates.</para>
+/// <para>A batch that leaves the window unstored creates a sequence gap, and the broker rejects later batches as out of order. Those
+/// batches are certainly not stored, so they may get a new identity: the epoch is bumped for this partition only and sequences restart at
+/// 0. The bump also fences late copies of old batches (I2). A batch with an unknown outcome keeps its identity until it gets a definite
+/// response.</para>
+/// <para>If the oldest in-flight batch is out of order and the client caused no gap, the broker has lost acknowledged messages. That batch
+/// fails with an error that says so.</para>
+/// <para>A broker accepts any sequence from an unknown producer (I3). Only one batch is therefore in flight until an identity's first
+/// acknowledgement; otherwise the second batch could be accepted after the first was rejected.</para>
 /// </remarks>
 internal sealed class InFlightWindow(bool isIdempotent, int limit)
 {
@@ -47,21 +48,21 @@ internal sealed class InFlightWindow(bool isIdempotent, int limit)
     /// <summary>Unsettled batches, oldest first.</summary>
     public IReadOnlyList<ProducerBatch> Batches => batches;
 
-    /// <summary>Batches handed to the present connection and not answered, abandoned ones included.</summary>
+    /// <summary>The number of batches awaiting a response on the current connection, including abandoned ones.</summary>
     public int Outstanding { get; private set; }
 
-    /// <summary>Some batches have to go again, and new ones wait for them.</summary>
+    /// <summary>Whether retries are pending, which blocks new batches.</summary>
     public bool IsRecovering { get; private set; }
 
-    /// <summary>Answers in a row that asked for another try.</summary>
+    /// <summary>The number of consecutive retriable errors.</summary>
     public int Failures { get; private set; }
 
     /// <summary>Whether an identity must be given before anything can be sent.</summary>
     public bool NeedsIdentity => isIdempotent && identity.IsNone;
 
     /// <summary>
-    /// Whether a new batch may go out. Not behind one that is overtaken: the broker remembers the last five batches, so with more behind it that
-    /// one would no longer be recognised.
+    /// Whether a new batch may be sent. An overtaken batch blocks new ones: the broker remembers only the last five batches and would no
+    /// longer recognize its retry.
     /// </summary>
     public bool CanSendNew =>
         !IsRecovering && !NeedsIdentity && batches.Count < CurrentLimit && (batches.Count == 0
@@ -70,7 +71,7 @@ internal sealed class InFlightWindow(bool isIdempotent, int limit)
 
     private int CurrentLimit => isIdempotent && !isConfirmed ? 1 : limit;
 
-    /// <summary>Whether the partition's broker has refused this identity, or its epochs are used up.</summary>
+    /// <summary>Whether the broker has rejected this identity or its epochs are exhausted.</summary>
     public bool HasRejected(ProducerIdentity offered) => !offered.IsNone && offered.Id == rejectedId;
 
     /// <summary>Takes an identity. False when there is none, or it is the one the broker rejected.</summary>
@@ -86,10 +87,13 @@ internal sealed class InFlightWindow(bool isIdempotent, int limit)
         return true;
     }
 
-    /// <summary>Something of its transaction was not stored and never will be: the rest is not to be sent.</summary>
+    /// <summary>Whether a batch has permanently failed, in which case the rest of its transaction must not be sent.</summary>
     public bool HasGap => needsNextEpoch;
 
-    /// <summary>Batches belong to this transaction from now on. The broker takes only sequence 0 as the first batch of one (T4), so none has to wait until that is confirmed.</summary>
+    /// <summary>
+    /// Assigns subsequent batches to a transaction. The broker accepts only sequence 0 as a transaction's first batch (T4), so later
+    /// batches need not wait for its acknowledgement.
+    /// </summary>
     public void Join(ProducerIdentity transaction)
     {
         if (identity != transaction)
@@ -103,13 +107,13 @@ internal sealed class InFlightWindow(bool isIdempotent, int limit)
         }
     }
 
-    /// <summary>What another leader answered says nothing about this one.</summary>
+    /// <summary>Resets the failure count, which applied to the previous leader.</summary>
     public void LeaderChanged() => Failures = 0;
 
     /// <summary>After a long silence the broker may have forgotten the producer (I3).</summary>
     public void ForgetConfirmation() => isConfirmed = false;
 
-    /// <summary>A new batch goes out.</summary>
+    /// <summary>Stamps a new batch and adds it to the window.</summary>
     public void Send(ProducerBatch batch)
     {
         Invariant.Check(CanSendNew, "a batch enters a window that has room");
@@ -123,7 +127,7 @@ internal sealed class InFlightWindow(bool isIdempotent, int limit)
         MarkSent(batch);
     }
 
-    /// <summary>The answer to an outstanding batch of this window.</summary>
+    /// <summary>Applies the response to an outstanding batch.</summary>
     public AnswerVerdict Answer(ProducerBatch batch, ErrorCode code)
     {
         Outstanding--;
@@ -168,7 +172,7 @@ internal sealed class InFlightWindow(bool isIdempotent, int limit)
         }
     }
 
-    /// <summary>Takes out a batch that is given up, whatever its state; the caller settles it.</summary>
+    /// <summary>Removes an abandoned batch in any state. The caller settles it.</summary>
     public void Abandon(ProducerBatch batch)
     {
         bool isUnknown = batch.IsOutstanding || batch.MayBeStored;
@@ -184,8 +188,8 @@ internal sealed class InFlightWindow(bool isIdempotent, int limit)
     }
 
     /// <summary>
-    /// The batches that go again now, in order; call it when nothing is outstanding. Those behind a gap wait until the ones before it are known,
-    /// then all of them are stamped anew.
+    /// Collects the batches to resend, in order. Call this when no response is outstanding. Batches after a gap wait until the earlier
+    /// outcomes are known, and are then all restamped.
     /// </summary>
     public void Recover(List<ProducerBatch> resend)
     {
@@ -233,9 +237,9 @@ internal sealed class InFlightWindow(bool isIdempotent, int limit)
         int index = batches.IndexOf(batch);
         for (int i = 0; isIdempotent && i < index; i++)
         {
-            // A later batch was taken. Either this one is stored although its answer did not say so: sent again it is recognised with its offset,
-            // being among the last five. Or it was refused and the broker had forgotten us (I3): sent again it would be taken for an old repeat and
-            // be lost, so it gets a new identity; order is lost here, the message is not.
+            // A later batch was accepted. If this earlier batch was in fact stored, it is among the last five and a retry returns its
+            // offset. If it was rejected and the broker had forgotten the producer (I3), a retry would be dropped as an old duplicate. It
+            // then gets a new identity, which sacrifices order but not the message.
             ProducerBatch earlier = batches[i];
             earlier.IsOvertaken = true;
             if (!earlier.MayBeStored && !earlier.IsOutstanding)
@@ -257,7 +261,7 @@ internal sealed class InFlightWindow(bool isIdempotent, int limit)
         bool isOurGap = hasUnknownGap || batch.IsRestampable || batches[0] != batch;
         if (code == ErrorCode.OutOfOrderSequence && isOurGap)
         {
-            batch.IsRestampable |= needsNextEpoch; // else one before it goes again too, and fills the gap
+            batch.IsRestampable |= needsNextEpoch; // otherwise the retry of an earlier batch fills the gap
             return KeepForRetry();
         }
 
@@ -269,7 +273,10 @@ internal sealed class InFlightWindow(bool isIdempotent, int limit)
         return Refuse(batch);
     }
 
-    /// <summary>The refusal says nothing of an earlier attempt. If that may be stored, so may those behind it, and they keep their sequences.</summary>
+    /// <summary>
+    /// Fails a batch whose rejection does not cover earlier attempts. If one of those may be stored, so may later batches, which therefore
+    /// keep their sequences.
+    /// </summary>
     private AnswerVerdict RefuseAttempt(ProducerBatch batch)
     {
         Abandon(batch);
@@ -290,8 +297,9 @@ internal sealed class InFlightWindow(bool isIdempotent, int limit)
     }
 
     /// <summary>
-    /// The first batch goes to other partitions, which have its keys by now. A transaction keeps its epoch, so those behind it, which the broker refuses without it, take its sequence. A late copy of one of them
-    /// cannot be taken for another: it says that it does not know of those partitions, and is refused.
+    /// Removes the first batch, whose keys have moved to new partitions. A transaction cannot bump its epoch, so the later batches are
+    /// renumbered to close the gap. A late copy of one cannot be mistaken for another batch: it carries the old partition count and is
+    /// rejected.
     /// </summary>
     private AnswerVerdict Displace()
     {

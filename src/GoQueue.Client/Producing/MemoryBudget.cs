@@ -1,6 +1,6 @@
 namespace GoQueue.Client.Producing;
 
-/// <summary>Bytes that accepted messages may take at once. Any thread.</summary>
+/// <summary>Limits the memory used by accepted messages. Thread-safe.</summary>
 internal sealed class MemoryBudget(long limit)
 {
     private long used;
@@ -10,8 +10,8 @@ internal sealed class MemoryBudget(long limit)
     public long Used => Volatile.Read(ref used);
 
     /// <summary>
-    /// Whether enough is free to let those go who wait: an eighth. Waking them for every batch that is settled would cost a change of threads per
-    /// batch, and they would be back at once.
+    /// Whether an eighth of the budget is free, which is the threshold for resuming waiting sends. Waking them after every batch would cost
+    /// a thread switch each time, and they would block again immediately.
     /// </summary>
     public bool HasRoomAgain => Used <= limit - (limit / 8);
 

@@ -3,14 +3,14 @@ namespace GoQueue.Client.Producing;
 /// <content>What changes when partitions are added to the topic.</content>
 internal sealed partial class PartitionQueue
 {
-    /// <summary>The topic has more partitions than whoever chose this one knew: the message is to be given to another one, perhaps.</summary>
+    /// <summary>Signals that the partition was chosen with an outdated partition count, so the message must be routed again.</summary>
     public static readonly GoQueueException Outdated = new(Core.ErrorCode.PreconditionFailed, "partitions were added to the topic during the send");
 
-    private int knownPartitions; // under the lock
+    private int knownPartitions; // guarded by gate
     private int unended;
     private volatile SplitHold? hold;
 
-    /// <summary>Where new sends wait; null when partitions were not added lately. Set under the route's gate.</summary>
+    /// <summary>Holds new sends after partitions were added; otherwise null. Set under the route's lock.</summary>
     public SplitHold? Hold
     {
         get => hold;
@@ -20,7 +20,9 @@ internal sealed partial class PartitionQueue
     /// <summary>Some message is not settled and has not left for another partition.</summary>
     public bool HasMessages => Volatile.Read(ref unended) > 0;
 
-    /// <summary>The topic has this partition, after all or still, and so many in all. What was taken when there were fewer goes out at once.</summary>
+    /// <summary>
+    /// Marks the partition as existing and updates the partition count. Batches routed with a lower count are closed immediately.
+    /// </summary>
     public void Accept(int partitions)
     {
         lock (gate)
@@ -34,10 +36,10 @@ internal sealed partial class PartitionQueue
         }
     }
 
-    /// <summary>A batch is settled, or its messages have left.</summary>
+    /// <summary>Called when a batch is settled or its messages have been rerouted.</summary>
     public void Ended() => Interlocked.Decrement(ref unended);
 
-    /// <summary>Takes a message that was refused elsewhere, whatever its size.</summary>
+    /// <summary>Accepts a rerouted message regardless of its size.</summary>
     public void TakeOver(in MisplacedMessage message, Core.Records.PriorityLane lane)
     {
         lock (gate)
@@ -58,7 +60,7 @@ internal sealed partial class PartitionQueue
         }
     }
 
-    /// <summary>Sends what there is, and lets those who wait for a batch whose messages came here wait for them.</summary>
+    /// <summary>Closes the open batches, and makes the flushes of a rerouted batch wait for this partition's batches.</summary>
     public void SendFor(FlushWaiter? waiter)
     {
         lock (gate)

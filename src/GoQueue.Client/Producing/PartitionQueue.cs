@@ -5,12 +5,15 @@ using GoQueue.Core.Records;
 namespace GoQueue.Client.Producing;
 
 /// <summary>
-/// The messages of one partition on their way out. Two halves: drafts and closed batches under a lock, filled by any thread; the window of
-/// sent batches, which the publish loop owns.
+/// The outgoing messages of one partition. Open batches (drafts) and closed batches are guarded by a lock and filled by any thread. The
+/// in-flight window is owned by the publish loop.
 /// </summary>
 internal sealed partial class PartitionQueue
 {
-    /// <summary>Batches that get smaller by compression may hold more than the topic takes; the server judges what arrives. Bound of one message then.</summary>
+    /// <summary>
+    /// The message size limit with compression. The uncompressed size may exceed the topic's limit, because the server checks the
+    /// compressed batch.
+    /// </summary>
     private const int MaxUncompressedBytes = 64 << 20;
 
     private readonly TopicRoute route;
@@ -41,30 +44,30 @@ internal sealed partial class PartitionQueue
 
     public int Index { get; }
 
-    // The rest up to the methods is the loop's.
+    // The following properties are owned by the publish loop.
     public InFlightWindow Window { get; }
 
-    /// <summary>Nothing goes again before this tick.</summary>
+    /// <summary>The earliest retry time, in ticks.</summary>
     public long RetryAt { get; set; }
 
     public long LastDeliveryAt { get; set; }
 
-    /// <summary>The last answer that asked for another try.</summary>
+    /// <summary>The last retriable error.</summary>
     public Error LastProblem { get; set; }
 
-    /// <summary>Nothing goes again before it is known whether the partition is still there.</summary>
+    /// <summary>Whether retries are blocked until a metadata refresh shows that the partition still exists.</summary>
     public bool IsRefreshing { get; set; }
 
-    /// <summary>A question who leads it is under way.</summary>
+    /// <summary>Whether a leader lookup is in flight.</summary>
     public bool IsAsking { get; set; }
 
-    /// <summary>Where its batches go; null before the first.</summary>
+    /// <summary>The connection for this partition's batches; null before the first send.</summary>
     public PublishLink? Link { get; set; }
 
-    /// <summary>Under the lock.</summary>
+    /// <summary>Whether ready batches may keep growing. Guarded by <c>gate</c>.</summary>
     private bool DraftsMayGrow => closed.Count > 0 && context.Options.MaxBatchBytes > context.Options.BatchBytes;
 
-    /// <summary>Another node leads it. Any thread.</summary>
+    /// <summary>Notifies the publish loop of a leader change. Thread-safe.</summary>
     public void LeaderChanged() => loop.LeaderChanged(this);
 
     /// <summary>True for the first of several attempts to put the partition on the loop's list.</summary>
@@ -72,9 +75,11 @@ internal sealed partial class PartitionQueue
 
     public void ClearScheduled() => Volatile.Write(ref scheduled, 0);
 
-    /// <summary>Takes a message into the draft of its lane. The caller has reserved its bytes and keeps the reservation on failure.</summary>
+    /// <summary>
+    /// Appends a message to the open batch of its priority. The caller has reserved its bytes and keeps the reservation on failure.
+    /// </summary>
     /// <returns>Null when accepted.</returns>
-    /// <param name="partitions">Of the topic, as whoever chose this one knew it.</param>
+    /// <param name="partitions">The partition count that was used to route the message.</param>
     public GoQueueException? TryAppend(in ProducerMessage message, int partitions, int maxMessageBytes, long tag, DeliverySource? source, long reserved)
     {
         int largest = context.Options.Compression == CompressionCodec.None ? maxMessageBytes : Math.Max(maxMessageBytes, MaxUncompressedBytes);
@@ -135,7 +140,7 @@ internal sealed partial class PartitionQueue
         }
     }
 
-    /// <summary>The oldest closed batch if it was made before; it is taken out.</summary>
+    /// <summary>Removes and returns the oldest batch if it was created before the given time.</summary>
     public ProducerBatch? TakeOlderThan(long createdBefore)
     {
         lock (gate)
@@ -184,7 +189,7 @@ internal sealed partial class PartitionQueue
         }
     }
 
-    /// <summary>Refuses everything from now on; what is there already is taken out by <see cref="Take"/>.</summary>
+    /// <summary>Rejects all further messages. The caller drains the queued batches with <see cref="Take"/>.</summary>
     public void Refuse(GoQueueException because)
     {
         lock (gate)
@@ -228,8 +233,8 @@ internal sealed partial class PartitionQueue
         draft.HasLingered || draft.Count >= context.Options.BatchMessages || draft.EstimatedSize >= context.Options.BatchBytes;
 
     /// <summary>
-    /// A draft that is ready leaves, or has to wait behind others. Then it goes on taking messages: a full window is bound by the latency of flushes,
-    /// so fewer and larger batches carry more. Messages without a key go to another partition meanwhile.
+    /// Closes a ready batch, or lets it grow while earlier batches are queued. With a full window, fsync latency is the bottleneck, so
+    /// larger batches raise throughput. Keyless messages move on to another partition in the meantime.
     /// </summary>
     private void CloseOrGrow(ref ProducerBatch? draft)
     {
@@ -248,7 +253,7 @@ internal sealed partial class PartitionQueue
         ProducerBatch oldest = closed.Dequeue();
         if (closed.Count == 0)
         {
-            CloseDrafts(onlyReady: true); // nothing is before them any more
+            CloseDrafts(onlyReady: true); // no earlier batch is queued now
         }
 
         return oldest;

@@ -3,15 +3,15 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Client.Producing;
 
-/// <content>Messages that go to other partitions, because those were added and have their keys now.</content>
+/// <content>Reroutes messages whose keys have moved to newly added partitions.</content>
 internal sealed partial class ProducerBatch
 {
-    private List<int>? pinned; // messages whose partition the sender has chosen, ascending
+    private List<int>? pinned; // ascending indexes of messages with an explicit partition
 
-    /// <summary>Partitions that the topic had when the first message was given to this one.</summary>
+    /// <summary>The topic's partition count when this batch was created.</summary>
     public int KnownPartitions => knownPartitions;
 
-    /// <summary>Takes over a message of a batch that the broker has refused. False when the batch is full.</summary>
+    /// <summary>Appends a message from a rejected batch. Returns false if this batch is full.</summary>
     public bool TryTake(in MisplacedMessage message, int maxBatchBytes)
     {
         if (!builder!.TryAppendCopy(message.Record.Timestamp, message.Record, [], [], maxBatchBytes))
@@ -28,9 +28,9 @@ internal sealed partial class ProducerBatch
         return true;
     }
 
-    /// <summary>Hands out all messages in their order, and ends without telling anybody: that is for the batches that take them.</summary>
-    /// <param name="place">Takes each of them over.</param>
-    /// <param name="placed">Before those who wait for this batch are told that it is over.</param>
+    /// <summary>Hands over all messages in order and ends the batch without reporting delivery; the receiving batches report it.</summary>
+    /// <param name="place">Reroutes one message.</param>
+    /// <param name="placed">Called after rerouting, before pending flushes are notified.</param>
     public void Leave(Action<MisplacedMessage> place, Action placed)
     {
         DeliverySource?[] waiting = new DeliverySource?[Count];
@@ -42,10 +42,10 @@ internal sealed partial class ProducerBatch
         sources = null;
         bool areIdsJudged = new RecordBatchHeader(Bytes).HasMessageIds;
         int at = 0;
-        using RecordBatchReader reader = RecordBatchReader.Open(Bytes, RecordReadLimits.Default, out _); // built here
+        using RecordBatchReader reader = RecordBatchReader.Open(Bytes, RecordReadLimits.Default, out _); // built locally, so valid
         foreach (Record record in reader)
         {
-            long reserved = at == 0 ? reservedBytes : 0; // as a whole: it is given back when the batch of the first one is settled
+            long reserved = at == 0 ? reservedBytes : 0; // the first message carries the whole reservation
             place(new MisplacedMessage(record, pinned?.BinarySearch(at) >= 0, areIdsJudged, tags.Length > at ? tags[at] : 0, waiting[at], reserved));
             at++;
         }
@@ -56,10 +56,10 @@ internal sealed partial class ProducerBatch
     }
 }
 
-/// <summary>A message of a batch that was refused because others have its key.</summary>
+/// <summary>A message from a batch that was rejected because its keys moved to other partitions.</summary>
 /// <param name="record">Valid as long as the batch.</param>
-/// <param name="isPinned">The sender has chosen the partition: it stays.</param>
-/// <param name="hasJudgedId">Its id, if it has one, is to be compared with others.</param>
+/// <param name="isPinned">Whether the sender chose the partition explicitly, so that the message stays there.</param>
+/// <param name="hasJudgedId">Whether the message's ID, if any, is subject to deduplication.</param>
 internal readonly ref struct MisplacedMessage(Record record, bool isPinned, bool hasJudgedId, long tag, DeliverySource? source, long reserved)
 {
     public Record Record { get; } = record;
@@ -72,6 +72,6 @@ internal readonly ref struct MisplacedMessage(Record record, bool isPinned, bool
 
     public DeliverySource? Source => source;
 
-    /// <summary>Bytes of the buffer that go along.</summary>
+    /// <summary>The buffer reservation that moves with the message, in bytes.</summary>
     public long Reserved => reserved;
 }

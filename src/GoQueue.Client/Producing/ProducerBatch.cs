@@ -8,8 +8,8 @@ using GoQueue.Core.Records;
 namespace GoQueue.Client.Producing;
 
 /// <summary>
-/// Messages that travel together. First a draft, filled under its partition's lock; once closed it belongs to the publish loop alone, which
-/// builds, sends, repeats and settles it.
+/// A batch of outgoing messages. While open (a draft), it is filled under its partition's lock. Once closed, it is owned by the publish
+/// loop, which builds, sends, retries and settles it.
 /// </summary>
 internal sealed partial class ProducerBatch(PartitionQueue partition, PriorityLane lane, int knownPartitions, long createdAt, ProducerContext context)
 {
@@ -34,7 +34,7 @@ internal sealed partial class ProducerBatch(PartitionQueue partition, PriorityLa
 
     public int EstimatedSize => builder!.EstimatedSize;
 
-    /// <summary>Of the first message, under the identity it was last stamped with; -1 before.</summary>
+    /// <summary>The base sequence under the most recently stamped identity; -1 before stamping.</summary>
     public int Sequence { get; private set; } = -1;
 
     /// <summary>Takes no more messages. Set once, under the partition's lock, and read by the loop without it.</summary>
@@ -44,7 +44,7 @@ internal sealed partial class ProducerBatch(PartitionQueue partition, PriorityLa
         set => Volatile.Write(ref isClosed, value);
     }
 
-    /// <summary>As a draft it has waited for messages as long as it may. Under the partition's lock.</summary>
+    /// <summary>Whether the linger time has expired. Guarded by the partition's lock.</summary>
     public bool HasLingered { get; set; }
 
     /// <summary>How often it was handed to a connection.</summary>
@@ -53,25 +53,25 @@ internal sealed partial class ProducerBatch(PartitionQueue partition, PriorityLa
     /// <summary>Tick of the last attempt.</summary>
     public long SentAt { get; set; }
 
-    /// <summary>Handed to the present connection and not answered.</summary>
+    /// <summary>Whether the batch awaits a response on the current connection.</summary>
     public bool IsOutstanding { get; set; }
 
-    /// <summary>An attempt ended without an answer that would rule out that it was stored.</summary>
+    /// <summary>Whether an attempt had an unknown outcome.</summary>
     public bool MayBeStored { get; set; }
 
-    /// <summary>Known not to be stored under its present identity, and not to become so: it may get another one.</summary>
+    /// <summary>Whether the batch is not and never will be stored under its current identity, so that it may get a new one.</summary>
     public bool IsRestampable { get; set; }
 
     /// <summary>A later batch of the same identity was stored while this one was not known to be; see <see cref="InFlightWindow"/>.</summary>
     public bool IsOvertaken { get; set; }
 
-    /// <summary>Settled while outstanding; its answer is of no interest any more.</summary>
+    /// <summary>Whether the batch was settled while outstanding, so that its response is ignored.</summary>
     public bool IsAbandoned { get; set; }
 
-    /// <summary>Those who wait for everything accepted so far.</summary>
+    /// <summary>The flushes that are waiting for this batch.</summary>
     public FlushWaiter? Flush { get; set; }
 
-    /// <summary>Of its messages, as the broker answered; null when there are none.</summary>
+    /// <summary>The messages that the broker reported as duplicates, or null.</summary>
     public DuplicateMessage[]? Duplicates { get; set; }
 
     /// <summary>The built batch.</summary>
@@ -138,7 +138,7 @@ internal sealed partial class ProducerBatch(PartitionQueue partition, PriorityLa
         BinaryPrimitives.WriteUInt32BigEndian(batch[RecordBatchLayout.Crc..], Crc32C.Compute(RecordBatchHeader.CrcCovered(batch)));
     }
 
-    /// <summary>Tells everybody, then gives everything back. Once.</summary>
+    /// <summary>Reports the result to the callback and all awaiters, then releases the buffers. Call only once.</summary>
     /// <param name="baseOffset">-1 when not known.</param>
     public void Settle(GoQueueException? error, long baseOffset, long timestampMillis, int replicas, bool flushed)
     {
@@ -165,7 +165,7 @@ internal sealed partial class ProducerBatch(PartitionQueue partition, PriorityLa
         End();
     }
 
-    /// <summary>Gives everything back without telling anybody, for a draft that could not take its first message.</summary>
+    /// <summary>Releases the buffers without reporting, for a batch that could not accept its first message.</summary>
     public void Discard() => GiveBack();
 
     private void Appended(bool isPinned, long tag, DeliverySource? source, long reserved)
@@ -238,7 +238,7 @@ internal sealed partial class ProducerBatch(PartitionQueue partition, PriorityLa
         }
         catch (Exception)
         {
-            // The contract says so: a callback that throws must not stop the loop that settles everybody else's messages.
+            // Ignored as documented: a throwing callback must not stop the publish loop.
         }
     }
 

@@ -29,21 +29,21 @@ internal sealed class ProducerContext(
 
     public DeliverySource.Pool Sources { get; } = new();
 
-    /// <summary>Sends that wait for room or for a topic, over all topics.</summary>
+    /// <summary>The number of sends waiting for buffer space or metadata, across all topics.</summary>
     public int WaitingSends => Volatile.Read(ref waitingSends);
 
     public void CountWaiting(int change) => Interlocked.Add(ref waitingSends, change);
 
     public ProducerCounters Counters { get; } = new();
 
-    /// <summary>What is sent belongs to it; null for a producer outside of transactions. Changed when nothing is on its way.</summary>
+    /// <summary>The current transaction, or null. It changes only while no messages are pending.</summary>
     public ProducerTransaction? Transaction
     {
         get => transaction;
         set => transaction = value;
     }
 
-    /// <summary>Somebody hands many messages over at once: drafts wait until the last one is in.</summary>
+    /// <summary>Whether batches are held open while a caller enqueues a list of messages.</summary>
     public bool HoldsDrafts => Volatile.Read(ref draftHolds) > 0;
 
     public void HoldDrafts(int change) => Interlocked.Add(ref draftHolds, change);

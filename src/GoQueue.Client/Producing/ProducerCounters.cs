@@ -1,6 +1,6 @@
 namespace GoQueue.Client.Producing;
 
-/// <summary>Counted once per batch, read at leisure.</summary>
+/// <summary>Producer counters, updated once per batch.</summary>
 internal sealed class ProducerCounters
 {
     private long delivered;
@@ -10,7 +10,7 @@ internal sealed class ProducerCounters
     private long resends;
     private int heldBuffers;
 
-    /// <summary>Built batches not given back; 0 when nothing leaks.</summary>
+    /// <summary>The number of unreleased batch buffers, for leak checks.</summary>
     public int HeldBuffers => Volatile.Read(ref heldBuffers);
 
     public void BufferTaken() => Interlocked.Increment(ref heldBuffers);

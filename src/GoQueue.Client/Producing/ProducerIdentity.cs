@@ -1,6 +1,9 @@
 namespace GoQueue.Client.Producing;
 
-/// <summary>Id from the broker, and the epoch that this producer raises itself on one partition to leave a gap behind (docs/rules.md I2, I3).</summary>
+/// <summary>
+/// The broker-assigned producer ID and an epoch, which the client bumps per partition to recover from a sequence gap (docs/rules.md I2,
+/// I3).
+/// </summary>
 internal readonly record struct ProducerIdentity(long Id, short Epoch)
 {
     public static readonly ProducerIdentity None = new(-1, -1);

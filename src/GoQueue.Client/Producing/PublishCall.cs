@@ -7,14 +7,14 @@ using GoQueue.Threading;
 namespace GoQueue.Client.Producing;
 
 /// <summary>
-/// One <c>PublishStream</c> call: a stream to write to and the answers that came. Everything that happens raises the loop's signal. It never
-/// opens again after it ended.
+/// One <c>PublishStream</c> call with its request stream and received responses. Every event signals the publish loop. An ended call is
+/// never reopened.
 /// </summary>
 internal sealed class PublishCall : IAsyncDisposable
 {
-    private static readonly TimeSpan FarewellTime = TimeSpan.FromSeconds(1); // a courtesy; real time, whatever clock the client has
+    private static readonly TimeSpan FarewellTime = TimeSpan.FromSeconds(1); // Best effort; uses real time, not the client's clock.
 
-    private const int MaxAnswerBytes = 1 << 20; // an answer is some forty bytes, and a sentence when it is a refusal
+    private const int MaxAnswerBytes = 1 << 20; // a typical response has about 40 bytes, plus any error text
 
     private readonly GrpcChannel channel;
     private readonly AsyncSignal signal;
@@ -35,10 +35,10 @@ internal sealed class PublishCall : IAsyncDisposable
         running = RunAsync();
     }
 
-    /// <summary>The connection stands and nothing is being written: <see cref="Write"/> may be called.</summary>
+    /// <summary>Whether the stream is open and idle, so that <see cref="Write"/> may be called.</summary>
     public bool CanWrite => call.IsOpen && failure is null && writing.IsCompleted;
 
-    /// <summary>Why the call is over; null as long as it is not. Answers that came before are still to be taken.</summary>
+    /// <summary>The reason the call ended, or null while it is active. Responses received earlier must still be drained.</summary>
     public GoQueueException? Failure => failure;
 
     /// <summary>Skips rejections for a replaced credential: the call breaks, and the next call retries those batches.</summary>
@@ -57,18 +57,20 @@ internal sealed class PublishCall : IAsyncDisposable
         return false;
     }
 
-    /// <summary>Sends these bytes, which stay untouched until <see cref="CanWrite"/> again.</summary>
+    /// <summary>Sends the frames. They must not be modified until <see cref="CanWrite"/> is true again.</summary>
     public void Write(ReadOnlyMemory<byte> frames) => writing = WriteAsync(frames);
 
-    /// <summary>Gives the call up, for a reason of ours.</summary>
+    /// <summary>Aborts the call from the client side.</summary>
     public void Break(GoQueueException because)
     {
         End(because);
         stopping.Cancel();
     }
 
-    /// <summary>Ends the request, so that the server sees an orderly end instead of a reset; waits for its answer a moment.</summary>
-    /// <remarks>The answer to the last write may be here before the write itself has returned, so that is waited for first.</remarks>
+    /// <summary>
+    /// Half-closes the stream, so that the server sees a clean end instead of a reset, and waits briefly for the response.
+    /// </summary>
+    /// <remarks>Waits for the last write first, because its response can arrive before the write returns.</remarks>
     public async Task FinishAsync()
     {
         if (!call.IsOpen || failure is not null)
@@ -84,7 +86,7 @@ internal sealed class PublishCall : IAsyncDisposable
         }
     }
 
-    /// <summary>Cuts the call. Afterwards nothing of it touches any buffer.</summary>
+    /// <summary>Cancels the call. It accesses no buffers afterwards.</summary>
     public async ValueTask DisposeAsync()
     {
         await stopping.CancelAsync().ConfigureAwait(false);
@@ -117,7 +119,7 @@ internal sealed class PublishCall : IAsyncDisposable
         }
         catch (Exception problem)
         {
-            // A server that refuses what is being written says why in its answer, which may be on its way still.
+            // If the server rejected the write, its response with the reason may still be in flight.
             await running.WaitAsync(FarewellTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             End(channel.Translate(problem));
         }

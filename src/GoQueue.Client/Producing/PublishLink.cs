@@ -3,8 +3,8 @@ using GoQueue.Client.Transport;
 namespace GoQueue.Client.Producing;
 
 /// <summary>
-/// A publish loop's connection to one node: the call, what is to be written to it, and what it has not answered. Opened when a partition that the
-/// node leads has something to send. The loop's alone.
+/// A publish loop's connection to one node: the call, the unsent frames and the outstanding batches. Opened on demand and accessed only by
+/// the loop.
 /// </summary>
 internal sealed class PublishLink(Uri address, GrpcChannel channel) : IDisposable
 {
@@ -12,19 +12,19 @@ internal sealed class PublishLink(Uri address, GrpcChannel channel) : IDisposabl
 
     public GrpcChannel Channel => channel;
 
-    /// <summary>Null while there is none.</summary>
+    /// <summary>The active call, or null.</summary>
     public PublishCall? Call { get; set; }
 
     /// <summary>What goes out with the next write.</summary>
     public FrameBuffer Frames { get; } = new();
 
-    /// <summary>By correlation. Null: given up because another node leads now; its answer says nothing any more.</summary>
+    /// <summary>Batches by correlation ID. A null value means that the leader changed and the response is to be ignored.</summary>
     public Dictionary<ulong, ProducerBatch?> Outstanding { get; } = [];
 
     /// <summary>Partitions that have something to send and wait until this can be written to. They count as scheduled.</summary>
     public Queue<PartitionQueue> Blocked { get; } = new();
 
-    /// <summary>Something is to be sent.</summary>
+    /// <summary>Whether there is data to send, so that a call must be opened.</summary>
     public bool IsWanted { get; set; }
 
     public long ConnectAt { get; set; }
@@ -33,7 +33,7 @@ internal sealed class PublishLink(Uri address, GrpcChannel channel) : IDisposabl
 
     public bool CanWrite => Call is { CanWrite: true };
 
-    /// <summary>Takes a partition out of those that wait here. False when it is not one of them.</summary>
+    /// <summary>Removes a partition from the blocked queue. Returns false if it was not there.</summary>
     public bool Unblock(PartitionQueue partition)
     {
         bool found = false;

@@ -46,7 +46,7 @@ internal sealed partial class PublishLoop
                 break;
             case AnswerVerdict.Failed when answer.Error.Code == ErrorCode.PreconditionFailed && (context.Transaction is null || !window.HasGap):
                 Interlocked.Decrement(ref unsettled);
-                partition.Route.Place(batch); // other partitions have its keys by now
+                partition.Route.Place(batch); // its keys have moved to other partitions
                 settledSomething = true;
                 break;
             case AnswerVerdict.Failed:
@@ -91,11 +91,11 @@ internal sealed partial class PublishLoop
         ErrorCode code = answer.Error.Code;
         if (code == ErrorCode.NotLeader && answer.Leader is { } leader && context.Catalog.Heard(partition.Topic, partition.Index, leader))
         {
-            partition.RetryAt = now; // it goes there at once
+            partition.RetryAt = now; // retry immediately at the new leader
             return;
         }
 
-        // An out-of-order answer behind a refused batch says nothing new; the pause counts from the refusal.
+        // An out-of-order error only follows from an earlier rejected batch, so it does not restart the backoff.
         if (code != ErrorCode.OutOfOrderSequence)
         {
             partition.RetryAt = now + Backoff.After(partition.Window.Failures, context.Client).Ticks;
@@ -103,7 +103,7 @@ internal sealed partial class PublishLoop
 
         if (code is ErrorCode.UnknownTopic or ErrorCode.UnknownPartition && !partition.IsRefreshing)
         {
-            // Nothing goes again before the answer: it may be that the partition is no more.
+            // Block retries until the refresh shows whether the partition still exists.
             partition.IsRefreshing = true;
             _ = RefreshAsync(partition);
         }
@@ -113,7 +113,9 @@ internal sealed partial class PublishLoop
         }
     }
 
-    /// <summary>Asks some node, unless that is under way; what it says comes as a change of the layout. Sending goes on meanwhile.</summary>
+    /// <summary>
+    /// Starts a metadata refresh unless one is in flight. The result arrives as a layout change, and sending continues meanwhile.
+    /// </summary>
     private void AskWhoLeads(PartitionQueue partition)
     {
         if (!partition.IsRefreshing && !partition.IsAsking)
@@ -123,7 +125,7 @@ internal sealed partial class PublishLoop
         }
     }
 
-    /// <summary>Never throws; the outcome comes back as a request to the loop.</summary>
+    /// <summary>Refreshes the metadata and posts the result to the loop. Never throws.</summary>
     private async Task RefreshAsync(PartitionQueue partition)
     {
         GoQueueException? gone = null;
@@ -141,7 +143,7 @@ internal sealed partial class PublishLoop
         }
         catch (Exception)
         {
-            // The broker could not be asked. The batches go again after their pause, and whatever is wrong shows there.
+            // The refresh failed. The batches are retried after their backoff, which surfaces any remaining error.
         }
 
         Post(() =>
@@ -151,7 +153,7 @@ internal sealed partial class PublishLoop
             if (gone is not null)
             {
                 FailPartition(partition, gone);
-                partition.Accept(0); // should the topic come back, under this object or a new one
+                partition.Accept(0); // the topic may be re-created
             }
         });
     }

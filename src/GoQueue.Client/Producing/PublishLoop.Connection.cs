@@ -15,24 +15,24 @@ internal sealed partial class PublishLoop
 
     private bool HasWork => Volatile.Read(ref unsettled) > 0;
 
-    /// <summary>A transaction brings its own identity.</summary>
+    /// <summary>Whether a producer ID must be requested. A transaction supplies its own.</summary>
     private bool LacksIdentity => context.Options.IsIdempotent && context.Transaction is null && identity.IsNone && !isAskingIdentity;
 
-    /// <summary>The partition's leader is another one, or has another address. Any thread.</summary>
+    /// <summary>Handles a change of the partition's leader or of its address. Thread-safe.</summary>
     public void LeaderChanged(PartitionQueue partition) => Post(() =>
     {
         if (partition.Link is not null)
         {
             LinkOf(partition);
-            partition.RetryAt = 0; // the pause was for another one, or for nobody
+            partition.RetryAt = 0; // the backoff does not apply to the new leader
             partition.Window.LeaderChanged();
             Schedule(partition);
         }
     });
 
     /// <summary>
-    /// The link to the partition's leader. As long as nobody is known to lead, the one it had, else any. What another node has not answered is given
-    /// up: it may be stored there or not, and goes again to the new leader under the same identity.
+    /// Returns the link to the partition's leader; without a known leader, the previous link or any node. Batches outstanding at a former
+    /// leader have an unknown outcome and are resent under the same identity.
     /// </summary>
     private PublishLink LinkOf(PartitionQueue partition)
     {
@@ -78,7 +78,7 @@ internal sealed partial class PublishLoop
         Disconnected(partition, because);
     }
 
-    /// <summary>Opens the calls that are wanted, each when the pause after its last failure is over.</summary>
+    /// <summary>Opens the needed calls whose reconnect backoff has expired.</summary>
     private void Connect(long now)
     {
         foreach (PublishLink link in links.Values)
@@ -108,11 +108,13 @@ internal sealed partial class PublishLoop
         }
     }
 
-    /// <summary>The call is over: what was outstanding may be stored or not, and goes again over the next one, here or at another leader.</summary>
+    /// <summary>
+    /// Cleans up an ended call. Outstanding batches have an unknown outcome and are retried on the next call, to this or a new leader.
+    /// </summary>
     private async Task LeaveAsync(PublishLink link, long now)
     {
         PublishCall ended = link.Call!;
-        TakeAnswers(link, now); // those that came before the end
+        TakeAnswers(link, now); // responses received before the call ended
         FailTooLarge(link, ended.Failure!, now);
         link.Call = null;
         lastFailure = ended.Failure;
@@ -137,7 +139,10 @@ internal sealed partial class PublishLoop
         }
     }
 
-    /// <summary>A message beyond what the server takes at all ends the call, after the answers to everything before it: so it is the first without one. Sent again it would end the next call.</summary>
+    /// <summary>
+    /// Fails the batch that exceeded the server's request size limit, because a retry would end the next call too. The server responds to
+    /// all earlier batches first, so it is the oldest outstanding one.
+    /// </summary>
     private void FailTooLarge(PublishLink link, GoQueueException because, long now)
     {
         if (because.Code != ErrorCode.MessageTooLarge || link.Outstanding.Count == 0)
@@ -158,7 +163,7 @@ internal sealed partial class PublishLoop
         window.Disconnected();
         if (context.Options.Acks == ProducerAcks.None)
         {
-            // Never sent twice is what acks none promises.
+            // With acks=none, a batch is never sent twice.
             while (window.Batches.Count > 0)
             {
                 ProducerBatch batch = window.Batches[0];
@@ -173,7 +178,7 @@ internal sealed partial class PublishLoop
         }
     }
 
-    /// <summary>Never throws; the outcome comes back as a request to the loop.</summary>
+    /// <summary>Requests a producer ID and posts the result to the loop. Never throws.</summary>
     private async Task AskIdentityAsync()
     {
         try
@@ -201,7 +206,9 @@ internal sealed partial class PublishLoop
         }
     }
 
-    /// <summary>The loop's identity; none, and a new one is asked for, when the partition's broker has rejected it.</summary>
+    /// <summary>
+    /// Returns the loop's identity. If the partition's broker has rejected it, returns none and triggers a request for a new one.
+    /// </summary>
     private ProducerIdentity IdentityFor(PartitionQueue partition)
     {
         if (partition.Window.HasRejected(identity))

@@ -4,7 +4,9 @@ namespace GoQueue.Client.Producing;
 
 internal sealed partial class PublishLoop
 {
-    /// <summary>Brokers forget a producer after a day without a batch (I3); far below that we no longer rely on being remembered.</summary>
+    /// <summary>
+    /// The idle time after which the client assumes that its producer state may have expired. It is far below the broker's one day (I3).
+    /// </summary>
     private static readonly TimeSpan ForgottenAfter = TimeSpan.FromMinutes(10);
 
     private static readonly TimeSpan SilenceBeforeAsking = TimeSpan.FromSeconds(2);
@@ -22,8 +24,8 @@ internal sealed partial class PublishLoop
     }
 
     /// <summary>
-    /// Fails what was not acknowledged in its time, and gives up a connection that does not answer. Looked at every so often only, so a deadline
-    /// is kept to a twentieth of its length or a second, whichever is less.
+    /// Fails batches that exceed the delivery timeout and aborts unresponsive connections. Runs periodically, so a deadline is accurate to
+    /// 5% of its length or one second, whichever is less.
     /// </summary>
     private void CheckDeadlines(long now)
     {
@@ -69,7 +71,7 @@ internal sealed partial class PublishLoop
         {
             if (batch.IsOutstanding && now - batch.SentAt >= SilenceBeforeAsking.Ticks)
             {
-                // A leader that hangs does not say so. Another node may know that it leads no more.
+                // The leader may be hung. Check with another node whether it has been replaced.
                 context.Catalog.Avoid(partition.Link!.Address);
                 AskWhoLeads(partition);
             }
@@ -100,7 +102,7 @@ internal sealed partial class PublishLoop
     private long CheckInterval => Math.Clamp(
         Math.Min(context.Options.DeliveryTimeout.Ticks, context.Client.RequestTimeout.Ticks) / 20, TimeSpan.TicksPerMillisecond * 10, TimeSpan.TicksPerSecond);
 
-    /// <summary>Sets the timer for what comes next. False when something is due at once.</summary>
+    /// <summary>Arms the timer for the next deadline. Returns false if work is already due.</summary>
     private bool Rest(long now)
     {
         long due = long.MaxValue;
@@ -123,7 +125,7 @@ internal sealed partial class PublishLoop
             }
         }
 
-        Volatile.Write(ref lingerWatched, 0); // before the look: a draft that comes after it raises the signal
+        Volatile.Write(ref lingerWatched, 0); // Clear before peeking, so that a later batch sets the signal.
         Interlocked.MemoryBarrier();
         if (lingering.TryPeek(out ProducerBatch? draft))
         {
@@ -135,7 +137,7 @@ internal sealed partial class PublishLoop
             }
         }
 
-        // Timers count whole milliseconds and drop the rest: less than one would fire at once, again and again until it is due.
+        // Round up: timers truncate to whole milliseconds, so a shorter delay would cause a busy loop.
         timer.Change(due == long.MaxValue ? Timeout.InfiniteTimeSpan : TimeSpan.FromMilliseconds(Math.Ceiling(TimeSpan.FromTicks(due - now).TotalMilliseconds)), Timeout.InfiniteTimeSpan);
         return true;
     }

@@ -5,7 +5,7 @@ namespace GoQueue.Client.Producing;
 
 internal sealed partial class PublishLoop
 {
-    /// <summary>What one write may hold; more would only delay the answers that are taken between writes.</summary>
+    /// <summary>The size limit of one write. Larger writes would delay the responses that are processed between writes.</summary>
     private const int FrameBytesPerWrite = 256 << 10;
 
     private readonly List<PartitionQueue> recovering = [];
@@ -13,7 +13,7 @@ internal sealed partial class PublishLoop
     private ulong lastCorrelation;
     private bool settledSomething;
 
-    /// <summary>Sends again what has to go again, partition by partition, once nothing of it is outstanding.</summary>
+    /// <summary>Resends each recovering partition's batches once it has no outstanding responses.</summary>
     private void Recover(long now)
     {
         for (int i = recovering.Count - 1; i >= 0; i--)
@@ -74,7 +74,7 @@ internal sealed partial class PublishLoop
                 continue;
             }
 
-            partition.ClearScheduled(); // before the look: what comes after it schedules the partition again
+            partition.ClearScheduled(); // Clear before sending, so that later messages schedule the partition again.
             if (!SendFrom(partition, link, now))
             {
                 Schedule(partition);
@@ -82,7 +82,7 @@ internal sealed partial class PublishLoop
         }
     }
 
-    /// <summary>False when the partition may have more and only this write is full.</summary>
+    /// <summary>Sends a partition's batches. Returns false if the write is full and the partition may have more.</summary>
     private bool SendFrom(PartitionQueue partition, PublishLink link, long now)
     {
         InFlightWindow window = partition.Window;
@@ -123,7 +123,7 @@ internal sealed partial class PublishLoop
             AddFrame(link, batch, now);
         }
 
-        return true; // an answer will make room and schedule it again
+        return true; // a response will free the window and reschedule the partition
     }
 
     private void AddFrame(PublishLink link, ProducerBatch batch, long now)

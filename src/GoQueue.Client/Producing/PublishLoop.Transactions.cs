@@ -2,9 +2,9 @@ namespace GoQueue.Client.Producing;
 
 internal sealed partial class PublishLoop
 {
-    private GoQueueException? brokenBy; // a part of the transaction is not stored: the rest goes with it
+    private GoQueueException? brokenBy; // set when part of the transaction failed, so that the rest must fail too
 
-    /// <summary>Completes when nothing of the transaction is on its way any more; what was has failed. Any thread.</summary>
+    /// <summary>Fails the transaction's pending batches and completes when none remain. Thread-safe.</summary>
     public Task LeaveTransactionAsync(GoQueueException because)
     {
         TaskCompletionSource left = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -16,7 +16,7 @@ internal sealed partial class PublishLoop
         return left.Task;
     }
 
-    /// <summary>Drafts that were held back may go. Any thread.</summary>
+    /// <summary>Schedules the batches that were held open. Thread-safe.</summary>
     public void SendDrafts() => Post(() =>
     {
         TakeNewPartitions();

@@ -5,12 +5,13 @@ using GoQueue.Threading;
 namespace GoQueue.Client.Producing;
 
 /// <summary>
-/// Sends the batches of its partitions, each over the connection to its leader. A single loop owns the connections, the windows and every batch once it is closed;
-/// senders only fill drafts and raise the signal. One turn: take what happened, settle, decide what to send, write it in one piece.
+/// Sends the batches of its partitions to their leaders. A single loop owns the connections, the in-flight windows and all closed batches;
+/// senders only fill open batches and set the signal. Each iteration processes events, settles batches, selects what to send and writes it
+/// in one piece.
 /// </summary>
 /// <remarks>
-/// Parts: this file, the loop and its inputs; <c>.Sending</c>, what goes out; <c>.Answers</c>, what comes back; <c>.Connection</c>, identity
-/// and connections; <c>.Transactions</c>, what fails together; <c>.Deadlines</c>, time.
+/// Files: this one has the loop and its inputs; <c>.Sending</c>, requests; <c>.Answers</c>, responses; <c>.Connection</c>, producer
+/// identity and connections; <c>.Transactions</c>, transaction failure; <c>.Deadlines</c>, timers.
 /// </remarks>
 internal sealed partial class PublishLoop
 {
@@ -29,7 +30,7 @@ internal sealed partial class PublishLoop
     private volatile bool isStopping;
     private volatile bool hasEnded;
 
-    /// <param name="roomFreed">Called after messages were settled, for those who wait for room.</param>
+    /// <param name="roomFreed">Called after messages were settled, to resume sends that wait for buffer space.</param>
     public PublishLoop(ProducerContext context, Action roomFreed)
     {
         this.context = context;
@@ -39,12 +40,12 @@ internal sealed partial class PublishLoop
         running = Task.Run(RunAsync);
     }
 
-    /// <summary>Messages of a new draft wait in this loop from now on. Any thread, under the partition's lock.</summary>
+    /// <summary>Registers a newly opened batch. Thread-safe; the caller holds the partition's lock.</summary>
     public void DraftOpened(ProducerBatch draft)
     {
         if (Interlocked.Increment(ref unsettled) == 1)
         {
-            signal.Set(); // a loop without work sets no timer, and this partition may be scheduled already, at a link that waits for its next attempt
+            signal.Set(); // An idle loop has no timer, and this partition may already be scheduled on a link that is waiting to reconnect.
         }
 
         if (context.Options.Linger == TimeSpan.Zero)
@@ -53,14 +54,14 @@ internal sealed partial class PublishLoop
             return;
         }
 
-        lingering.Enqueue(draft); // all wait equally long, so the queue is in order of their end
+        lingering.Enqueue(draft); // the linger time is constant, so the queue is ordered by deadline
         if (Interlocked.Exchange(ref lingerWatched, 1) == 0)
         {
             signal.Set();
         }
     }
 
-    /// <summary>The partition may have something to send. Any thread.</summary>
+    /// <summary>Marks a partition as possibly having data to send. Thread-safe.</summary>
     public void Schedule(PartitionQueue partition)
     {
         if (partition.TrySchedule())
@@ -70,7 +71,7 @@ internal sealed partial class PublishLoop
         }
     }
 
-    /// <summary>Sends everything there is, and counts it down in the request. Any thread.</summary>
+    /// <summary>Sends all buffered batches and registers them with the flush request. Thread-safe.</summary>
     public void Flush(FlushRequest request) => Post(() =>
     {
         TakeNewPartitions();
@@ -101,7 +102,7 @@ internal sealed partial class PublishLoop
         signal.Set();
         if (hasEnded)
         {
-            TakeRequests(); // nobody else does any more
+            TakeRequests(); // the loop has ended, so run the request here
         }
     }
 
@@ -113,7 +114,7 @@ internal sealed partial class PublishLoop
         }
     }
 
-    /// <summary>Never throws: a broken rule of ours fails the messages with its reason instead of leaving their senders waiting.</summary>
+    /// <summary>Runs the loop. Never throws: an internal error fails the pending messages, so that their senders do not hang.</summary>
     private async Task RunAsync()
     {
         GoQueueException end = new(ErrorCode.Timeout, "the producer was disposed before the message was acknowledged");
@@ -156,7 +157,7 @@ internal sealed partial class PublishLoop
         }
     }
 
-    /// <summary>Partitions become known by being scheduled; those scheduled but not yet looked at are taken here.</summary>
+    /// <summary>Registers the partitions that are scheduled but have not been processed yet.</summary>
     private void TakeNewPartitions()
     {
         foreach (PartitionQueue partition in ready)
@@ -201,7 +202,7 @@ internal sealed partial class PublishLoop
         roomFreed();
     }
 
-    /// <summary>Fails everything of a partition, and refuses more.</summary>
+    /// <summary>Fails all of a partition's batches and rejects further messages.</summary>
     private void FailPartition(PartitionQueue partition, GoQueueException because)
     {
         partition.Refuse(because);

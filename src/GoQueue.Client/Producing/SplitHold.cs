@@ -1,10 +1,10 @@
 namespace GoQueue.Client.Producing;
 
 /// <summary>
-/// Partitions that share the keys of one since some were added to the topic (Z2, Z4). New sends to them wait here until those are settled that were on their way then: the broker may refuse them, and then they go
-/// before the new ones to the partitions that have their keys. Used under the route's gate, except where it says otherwise.
+/// Holds new sends to the partitions of a split key range (Z2, Z4) until the messages pending at the split are settled. The broker may
+/// reject those older messages, which must then reach their new partitions first. Guarded by the route's lock unless noted otherwise.
 /// </summary>
-/// <param name="older">Those that had messages when the partitions were added.</param>
+/// <param name="older">The partitions that had pending messages at the split.</param>
 internal sealed class SplitHold(PartitionQueue[] older)
 {
     private readonly Queue<WaitingSend> sends = new();
@@ -14,7 +14,9 @@ internal sealed class SplitHold(PartitionQueue[] older)
     /// <summary>Oldest first.</summary>
     public IEnumerable<WaitingSend> Sends => sends;
 
-    /// <summary>All older messages are settled. Stays so: the partitions take new ones then. Any thread.</summary>
+    /// <summary>
+    /// Whether all older messages are settled. Stays true, although the partitions then accept new messages. Thread-safe.
+    /// </summary>
     public bool IsOver
     {
         get
@@ -28,7 +30,7 @@ internal sealed class SplitHold(PartitionQueue[] older)
         }
     }
 
-    /// <summary>A send that comes now has to wait, for older messages or behind others. Any thread.</summary>
+    /// <summary>Whether a new send must wait for older messages or earlier held sends. Thread-safe.</summary>
     public bool IsClosed => count > 0 || !IsOver;
 
     public void Add(WaitingSend send)

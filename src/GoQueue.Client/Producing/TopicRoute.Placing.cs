@@ -5,20 +5,24 @@ using GoQueue.Core.Records;
 namespace GoQueue.Client.Producing;
 
 /// <content>
-/// The order of keys when partitions are added (Z2, Z4). A key may go to an added partition while older messages of it are on their way to the one that had it. New sends to both wait until those are settled (<see cref="SplitHold"/>). Where the
-/// broker refuses them, because readers were told that none would come any more, they go to the partitions that have their keys now, before the new ones.
+/// Preserves key order when partitions are added (Z2, Z4). A key may move to a new partition while its older messages are in flight to the
+/// old one. New sends to both partitions wait until those are settled (<see cref="SplitHold"/>). If the broker rejects the older messages,
+/// because consumers were already promised that no more would arrive, they are rerouted ahead of the new ones.
 /// </content>
 internal sealed partial class TopicRoute
 {
-    private readonly Queue<ProducerBatch> misplaced = new(); // under the gate
-    private volatile SplitHold[] holds = []; // written under the gate
-    private TaskCompletionSource? placed; // under the gate; null while none is misplaced
+    private readonly Queue<ProducerBatch> misplaced = new(); // guarded by gate
+    private volatile SplitHold[] holds = []; // writes are guarded by gate
+    private TaskCompletionSource? placed; // guarded by gate; null while no batch awaits rerouting
     private Task placing = Task.CompletedTask;
 
-    /// <summary>Under the gate: partitions were added. Those that share keys with a partition that has messages wait for these; all others go on.</summary>
+    /// <summary>
+    /// After partitions were added, holds sends to those that share a key range with a partition that has pending messages. The caller
+    /// holds <c>gate</c>.
+    /// </summary>
     private void HoldSplit(TopicLayout layout, TopicLayout before, Dictionary<int, PartitionQueue> queues)
     {
-        // Added once more while sends are held: which of the new partitions they are for is open, so all wait together.
+        // If partitions are added again while sends are held, their targets are undetermined, so all partitions share one hold.
         WaitingSend[] held = [.. holds.SelectMany(static hold => hold.Sends)];
         bool isHeld = Array.Exists(holds, static hold => hold.IsClosed);
         List<SplitHold> added = [];
@@ -38,7 +42,7 @@ internal sealed partial class TopicRoute
         holds = [.. added];
     }
 
-    /// <summary>Under the gate: lets sends go whose older messages are settled, as far as there is room.</summary>
+    /// <summary>Releases held sends whose older messages are settled, as buffer space allows. The caller holds <c>gate</c>.</summary>
     private void EndHolds()
     {
         foreach (SplitHold hold in holds)
@@ -56,7 +60,7 @@ internal sealed partial class TopicRoute
         }
     }
 
-    /// <summary>Other partitions have keys of this batch. Call in the order in which the batches were refused, which is that of their messages.</summary>
+    /// <summary>Reroutes a batch whose keys have moved. Call in the order of rejection, which is the message order.</summary>
     public void Place(ProducerBatch batch)
     {
         lock (gate)
@@ -78,7 +82,7 @@ internal sealed partial class TopicRoute
         }
     }
 
-    /// <summary>Under the gate: gives refused messages to the partitions that have their keys, as soon as those are known.</summary>
+    /// <summary>Reroutes rejected messages once their new partitions are known. The caller holds <c>gate</c>.</summary>
     private void PlaceAll()
     {
         while (destination is { } target && misplaced.TryPeek(out ProducerBatch? batch) && batch.KnownPartitions < target.Layout.Partitions.Length)
@@ -113,7 +117,7 @@ internal sealed partial class TopicRoute
         : message.HasJudgedId && RecordId.TryGet(message.Record, out ReadOnlySpan<byte> id) ? target.Layout.PartitionOf(id)
         : usual;
 
-    /// <summary>Never throws. Asks until the added partitions are known, or the topic is no more.</summary>
+    /// <summary>Refreshes the metadata until the added partitions appear or the topic is gone. Never throws.</summary>
     private async Task LearnAsync()
     {
         await Task.Yield(); // the caller holds the gate
@@ -129,7 +133,7 @@ internal sealed partial class TopicRoute
             }
             catch (Exception)
             {
-                // Asked again: nothing can be sent before the answer.
+                // Retry: the messages cannot be sent without the metadata.
             }
 
             lock (gate)

@@ -6,8 +6,8 @@ using GoQueue.Core.Records;
 namespace GoQueue.Client.Producing;
 
 /// <summary>
-/// One topic as a producer sees it: chooses the partition, and keeps in order the sends that have to wait, for the topic's layout or for room in the
-/// buffer. A message that arrives while others wait queues behind them, so no message overtakes another of its key.
+/// A producer's state for one topic. Chooses partitions, and queues the sends that wait for metadata or buffer space. A new message queues
+/// after any waiting sends, which preserves key order.
 /// </summary>
 internal sealed partial class TopicRoute(string topic, ProducerContext context, Func<PublishLoop> nextLoop)
 {
@@ -24,7 +24,7 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
 
     public int WaitingCount => waitingCount;
 
-    /// <summary>The message goes straight into its partition's draft, or this answers false and it has to wait.</summary>
+    /// <summary>Appends the message to its partition's open batch, or returns false if it must wait.</summary>
     /// <exception cref="GoQueueException">The message cannot be sent to this topic.</exception>
     public bool TrySend(in ProducerMessage message, long tag, DeliverySource? source, long size)
     {
@@ -43,7 +43,7 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
         return TryAppend(target, message, tag, source, size);
     }
 
-    /// <summary>Puts a send behind those that wait.</summary>
+    /// <summary>Appends a send to the wait queue.</summary>
     public void Wait(WaitingSend send)
     {
         lock (gate)
@@ -60,10 +60,10 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
         }
 
         Load();
-        Pump(); // the room or the layout may have come between the look and the queue
+        Pump(); // space or metadata may have become available since the caller's check
     }
 
-    /// <summary>Lets waiting sends go, oldest first, as far as there is room.</summary>
+    /// <summary>Admits waiting sends, oldest first, as buffer space allows.</summary>
     public void Pump()
     {
         if (waitingCount == 0 && holds.Length == 0)
@@ -124,7 +124,7 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
         }
     }
 
-    /// <summary>Refuses everything from now on and fails what is left. The loops have ended.</summary>
+    /// <summary>Rejects further sends and fails the remaining ones. Call this after the publish loops have ended.</summary>
     public async Task CloseAsync(GoQueueException because)
     {
         lock (gate)
@@ -146,7 +146,7 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
         }
     }
 
-    /// <summary>What was waited for at this moment; a flush waits until each was let go or failed.</summary>
+    /// <summary>Returns tasks for the currently waiting sends. A flush waits until each is accepted or has failed.</summary>
     public Task[] WaitingNow()
     {
         lock (gate)
@@ -168,8 +168,8 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
         }
     }
 
-    /// <summary>What the broker says about the topic now; partitions it no longer has refuse.</summary>
-    /// <exception cref="GoQueueException">The broker could not be asked, or does not know the topic.</exception>
+    /// <summary>Fetches and applies the topic's metadata. Partitions that no longer exist then reject sends.</summary>
+    /// <exception cref="GoQueueException">The broker is unreachable or the topic is unknown.</exception>
     public async Task<TopicLayout> RefreshAsync()
     {
         TopicLayout layout = await context.Catalog.RefreshAsync(topic).ConfigureAwait(false);
@@ -178,10 +178,10 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
         return layout;
     }
 
-    /// <summary>Where the partition's leader takes calls; null when that is not known now.</summary>
+    /// <summary>Returns the address of the partition's leader, or null if it is unknown.</summary>
     public Uri? AddressOf(int partition) => destination is { } target ? context.Catalog.AddressOf(target.Layout, partition) : null;
 
-    /// <summary>Completes when no question about the topic is under way.</summary>
+    /// <summary>Completes when no metadata request is in flight.</summary>
     private Task WhenIdleAsync()
     {
         lock (gate)
@@ -190,10 +190,10 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
         }
     }
 
-    /// <summary>Under the gate.</summary>
+    /// <summary>All held and queued sends. Guarded by <c>gate</c>.</summary>
     private IEnumerable<WaitingSend> AllWaiting => holds.SelectMany(static hold => hold.Sends).Concat(waiting);
 
-    /// <param name="left">Where the send waited that is the next one there.</param>
+    /// <param name="left">The hold that is releasing this send and therefore does not block it.</param>
     private bool TryAppend(Destination target, in ProducerMessage message, long tag, DeliverySource? source, long size, SplitHold? left = null)
     {
         PartitionQueue partition = Choose(target, message);
@@ -214,7 +214,7 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
             throw refusal;
         }
 
-        return false; // it waits for its turn, and is given to a partition then
+        return false; // the send is queued and routed again later
     }
 
     private PartitionQueue Choose(Destination target, in ProducerMessage message)
@@ -256,7 +256,7 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
         }
     }
 
-    /// <summary>Where the send has to wait for older ones of its key; null when it need not, or is refused anyway.</summary>
+    /// <summary>Returns the hold in which a send must wait; null if there is none or the send is invalid.</summary>
     private SplitHold? HoldOf(WaitingSend send)
     {
         try
@@ -269,7 +269,7 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
         }
     }
 
-    /// <summary>After it has left its queue.</summary>
+    /// <summary>Finishes a send's wait. Call this after dequeuing it.</summary>
     private void Leave(WaitingSend send)
     {
         context.CountWaiting(-1);
@@ -284,7 +284,7 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
         }
     }
 
-    /// <summary>Asks for the layout unless that is under way.</summary>
+    /// <summary>Starts a metadata request if one is needed and none is in flight.</summary>
     private void Load()
     {
         if (destination is { } target && !context.Catalog.IsAged(target.Layout))
@@ -301,7 +301,7 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
         }
     }
 
-    /// <summary>Never throws. Asks until the answer is there, the topic is refused, or nobody waits any more.</summary>
+    /// <summary>Retries until the metadata arrives, a non-retriable error occurs, or no send is waiting. Never throws.</summary>
     private async Task LoadAsync()
     {
         await Task.Yield(); // the caller holds the gate
@@ -323,7 +323,7 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
 
                 if (waitingCount == 0)
                 {
-                    return; // includes the end of the producer, which fails those that wait
+                    return; // also covers disposal, which fails the waiting sends
                 }
             }
 
@@ -331,7 +331,7 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
         }
     }
 
-    /// <summary>Layouts may come from several sides; an older one is not taken.</summary>
+    /// <summary>Applies a layout unless it is stale. Layouts arrive from several sources.</summary>
     private void Adopt(TopicLayout layout)
     {
         List<PartitionQueue> moved = [];
@@ -370,7 +370,7 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
         moved.ForEach(static queue => queue.LeaderChanged());
     }
 
-    /// <summary>News of the topic, from the catalog.</summary>
+    /// <summary>Handles a metadata update from the catalog.</summary>
     private void Changed(TopicLayout layout)
     {
         Adopt(layout);

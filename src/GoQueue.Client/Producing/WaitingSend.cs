@@ -1,11 +1,11 @@
 namespace GoQueue.Client.Producing;
 
-/// <summary>Takes a message into its partition; false when there is no room.</summary>
+/// <summary>Appends a message to its partition. Returns false if there is no buffer space.</summary>
 internal delegate bool LetGo(in ProducerMessage message, long tag, DeliverySource? source, long size);
 
 /// <summary>
-/// A send that waits for room or for its topic's layout. Ends once: let go, failed or cancelled, whoever comes first. With a source the
-/// failure goes to the waiter for delivery, without one to <see cref="Over"/>.
+/// A send that waits for buffer space or topic metadata. It ends exactly once: accepted, failed or cancelled. A failure is reported through
+/// the delivery source if there is one, and otherwise through <see cref="Over"/>.
 /// </summary>
 internal sealed class WaitingSend(ProducerMessage message, long tag, DeliverySource? source, long size, long deadline)
 {
@@ -15,7 +15,7 @@ internal sealed class WaitingSend(ProducerMessage message, long tag, DeliverySou
 
     private readonly TaskCompletionSource over = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private CancellationTokenRegistration registration;
-    private bool isAccepted; // written and read by the thread that lets it go
+    private bool isAccepted; // accessed only by the admitting thread
     private int state;
 
     public long Deadline => deadline;
@@ -24,7 +24,7 @@ internal sealed class WaitingSend(ProducerMessage message, long tag, DeliverySou
 
     public bool IsOver => Volatile.Read(ref state) == Ended;
 
-    /// <summary>Completes when the message is accepted, and when it is not if there is a source to tell.</summary>
+    /// <summary>Completes when the message is accepted. On failure it faults, unless a delivery source reports the error.</summary>
     public Task Over => over.Task;
 
     public void CancelBy(CancellationToken cancellationToken)
@@ -41,7 +41,9 @@ internal sealed class WaitingSend(ProducerMessage message, long tag, DeliverySou
         }
     }
 
-    /// <summary>False when there is no room; a refusal is thrown, and the caller fails the send.</summary>
+    /// <summary>
+    /// Tries to admit the message. Returns false without buffer space. Throws on rejection, and the caller then fails the send.
+    /// </summary>
     public bool TryLetGo(LetGo letGo)
     {
         if (Interlocked.CompareExchange(ref state, Claimed, Waits) != Waits)
@@ -60,7 +62,7 @@ internal sealed class WaitingSend(ProducerMessage message, long tag, DeliverySou
         }
     }
 
-    /// <summary>Tells the caller that the message is accepted. After the send has left the queue, so that its next message need not wait behind it.</summary>
+    /// <summary>Notifies the sender of acceptance. Call this after dequeuing, so that the sender's next message need not queue.</summary>
     public void Left()
     {
         if (isAccepted)
@@ -88,7 +90,7 @@ internal sealed class WaitingSend(ProducerMessage message, long tag, DeliverySou
                 break;
             }
 
-            spin.SpinOnce(); // being let go at this moment, which takes a microsecond
+            spin.SpinOnce(); // another thread is admitting the send, which takes about a microsecond
         }
 
         registration.Unregister();

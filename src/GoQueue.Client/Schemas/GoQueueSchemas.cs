@@ -143,7 +143,8 @@ public sealed class GoQueueSchemas
                 opened.Add(subject);
             }
 
-            foreach (SchemaDescription schema in schemas.OrderBy(static schema => schema.Id).ThenBy(static schema => schema.Version)) // what one builds on was there before it
+            // referenced schemas have lower IDs
+            foreach (SchemaDescription schema in schemas.OrderBy(static schema => schema.Id).ThenBy(static schema => schema.Version))
             {
                 SchemasRegisterRequest request = new()
                 {

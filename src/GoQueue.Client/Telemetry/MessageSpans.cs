@@ -5,26 +5,32 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Client.Telemetry;
 
-/// <summary>Spans by the OpenTelemetry conventions for messaging, and how their context travels: as headers of the message, which nobody changes later.</summary>
+/// <summary>
+/// Creates spans by the OpenTelemetry messaging conventions. Trace context is propagated in message headers, which are never modified
+/// later.
+/// </summary>
 internal static class MessageSpans
 {
     private const string TraceParent = TraceContext.HeaderName;
     private const string TraceState = "tracestate";
     private const string Baggage = "baggage";
 
-    /// <summary>Links of one span to the messages that it got; more cost more than they tell.</summary>
+    /// <summary>The maximum number of message links per span, to bound the cost.</summary>
     private const int MaxLinks = 128;
 
     private static readonly ActivitySource Source = new(GoQueueTelemetry.SourceName);
 
-    /// <summary>Writes no more baggage than the standard wants everybody to take, and whole members of it (W2).</summary>
+    /// <summary>
+    /// Limits baggage to the size that the W3C standard requires all receivers to accept, and never splits a member (W2).
+    /// </summary>
     private static readonly DistributedContextPropagator Propagator = DistributedContextPropagator.CreateW3CPropagator();
 
-    /// <summary>Whether anybody wants spans.</summary>
+    /// <summary>Whether the activity source has listeners.</summary>
     public static bool AreWanted => Source.HasListeners();
 
     /// <summary>
-    /// The span of sending a message, which gets its context unless it has one already: then somebody else made it, and the span links there. Null when this one is not recorded.
+    /// Starts a send span and injects its context into the message. If the message already has a context, the span links to that instead.
+    /// Returns null if the span is not sampled.
     /// </summary>
     /// <param name="operation"><c>send</c>, or <c>create</c> for a message whose sending is not awaited.</param>
     public static Activity? Send(string operation, string topic, ref ProducerMessage message)
@@ -37,7 +43,8 @@ internal static class MessageSpans
             return span;
         }
 
-        List<RecordHeader> headers = [.. message.Headers.ToArray().Where(static header => header.Key is not (TraceParent or TraceState))]; // what stands there means nothing
+        // drops invalid trace headers
+        List<RecordHeader> headers = [.. message.Headers.ToArray().Where(static header => header.Key is not (TraceParent or TraceState))];
         headers.Add(RecordHeader.OfText(TraceParent, $"00-{span.TraceId.ToHexString()}-{span.SpanId.ToHexString()}-{(span.Recorded ? "01" : "00")}"));
         if (!string.IsNullOrEmpty(span.TraceStateString))
         {
@@ -118,7 +125,10 @@ internal static class MessageSpans
         .SetTag("error.type", failure is GoQueueException refused ? refused.Code.ToString() : failure.GetType().FullName)
         .SetStatus(ActivityStatusCode.Error, failure.Message);
 
-    /// <summary>The span of working on a message, with its baggage. It links to whoever made it: consumers may work on it long after, and several of them.</summary>
+    /// <summary>
+    /// Starts a processing span with the message's baggage. It links to the producer's span, because processing may happen much later and
+    /// in several consumers.
+    /// </summary>
     public static Activity? Process(GroupMessage message, string group)
     {
         Activity? span = Source.StartActivity(
@@ -144,7 +154,7 @@ internal static class MessageSpans
         return span;
     }
 
-    /// <summary>The span of a poll that brought messages, told when it is over.</summary>
+    /// <summary>Records the span of a completed poll that returned messages.</summary>
     public static void Received(string topic, string group, IReadOnlyList<GroupMessage> messages, DateTimeOffset started)
     {
         using Activity? span = Source.StartActivity(

@@ -4,12 +4,11 @@ using GoQueue.Contracts.V1;
 namespace GoQueue.Client.Topics;
 
 /// <summary>
-/// Hears of changes of the watched topics: one call is always open at some node, which answers when there is news. When it breaks, which is news of
-/// its own kind, the next node is asked at once.
+/// Tracks changes to watched topics with a continuous long poll to one node. If the poll fails, it moves to the next node immediately.
 /// </summary>
 internal sealed class MetadataFeed(ClusterCaller caller, GoQueueClientOptions options, TopicCatalog catalog) : IAsyncDisposable
 {
-    /// <summary>How long a node keeps a question. A node that hangs is noticed that much later, so it is short.</summary>
+    /// <summary>The long-poll wait time. It is short because it delays the detection of a hung node.</summary>
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(10);
 
     private readonly Lock gate = new();
@@ -26,7 +25,7 @@ internal sealed class MetadataFeed(ClusterCaller caller, GoQueueClientOptions op
             if (!watchers.TryGetValue(topic, out List<Watcher>? list))
             {
                 watchers[topic] = list = [];
-                asked?.Cancel(); // the open question does not name it
+                asked?.Cancel(); // restart the poll to include this topic
             }
 
             list.Add(watcher);
@@ -85,11 +84,11 @@ internal sealed class MetadataFeed(ClusterCaller caller, GoQueueClientOptions op
             }
             catch (OperationCanceledException) when (question.IsCancellationRequested)
             {
-                // another topic is to be named, or the end
+                // The set of topics changed, or the feed is stopping.
             }
             catch (Exception)
             {
-                failures++; // the next node is asked; after a round of them that failed, after a pause
+                failures++; // try the next node; back off once all have failed
                 if (failures >= caller.Nodes.Count)
                 {
                     await Task.Delay(Backoff.After(failures, options), options.Time, stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -107,7 +106,8 @@ internal sealed class MetadataFeed(ClusterCaller caller, GoQueueClientOptions op
 
     private async Task AskAsync(string[] topics, CancellationToken cancellationToken)
     {
-        // From the oldest on: nothing is missed, and something may be told twice. A topic of which nothing is known is asked for by its user.
+        // Poll from the oldest known version, so changes may repeat but are never missed. Producers and consumers load uncached topics
+        // themselves.
         TopicLayout[] layouts = [.. topics.Select(catalog.Find).OfType<TopicLayout>()];
         long seen = layouts.Length == 0 ? long.MaxValue : Math.Max(1, layouts.Min(layout => layout.MetadataVersion));
         GetMetadataRequest request = new() { KnownVersion = seen, WaitMs = (int)Wait.TotalMilliseconds, Topics = { layouts.Select(layout => layout.Name) } };
@@ -125,7 +125,8 @@ internal sealed class MetadataFeed(ClusterCaller caller, GoQueueClientOptions op
 
         if (said.UnknownTopics.Count > 0)
         {
-            // Deleted: told each time, so that whoever uses it finds out by its own requests, and nobody asks without a pause.
+            // Every poll reports a deleted topic, so wait to avoid a busy loop. Its producers and consumers find out through their own
+            // requests.
             await Task.Delay(Wait, options.Time, cancellationToken).ConfigureAwait(false);
         }
     }

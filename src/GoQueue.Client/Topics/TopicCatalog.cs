@@ -7,12 +7,12 @@ using ErrorCode = GoQueue.Core.ErrorCode;
 namespace GoQueue.Client.Topics;
 
 /// <summary>
-/// What the client knows about topics and who leads their partitions, shared by its producers and consumers. Entries are asked for once however many
-/// callers wait, and again when they have aged or somebody found them wrong; those that are watched are kept up to date by <see cref="MetadataFeed"/>.
+/// The cache of topic metadata and partition leaders, shared by a client's producers and consumers. Concurrent lookups share one request.
+/// Entries are refreshed when they expire or prove stale, and <see cref="MetadataFeed"/> keeps watched entries current.
 /// </summary>
 internal sealed class TopicCatalog : IAsyncDisposable
 {
-    /// <summary>Topics remembered; beyond it everything is forgotten and asked for again on use.</summary>
+    /// <summary>The cache capacity. When it is exceeded, the cache is cleared and refilled on demand.</summary>
     private const int MaxTopics = 10_000;
 
     private readonly ClusterCaller caller;
@@ -33,13 +33,13 @@ internal sealed class TopicCatalog : IAsyncDisposable
 
     public bool IsAged(TopicLayout layout) => clock.Ticks - layout.FetchedAt > options.MetadataMaxAge.Ticks;
 
-    /// <summary>What is known and not aged, else what a node says.</summary>
-    /// <exception cref="GoQueueException">No node could be asked, or it does not know the topic.</exception>
+    /// <summary>Returns the cached layout, or fetches it if it is missing or expired.</summary>
+    /// <exception cref="GoQueueException">No node is reachable or the topic is unknown.</exception>
     public Task<TopicLayout> GetAsync(string topic) =>
         known.TryGetValue(topic, out TopicLayout? layout) && !IsAged(layout) ? Task.FromResult(layout) : RefreshAsync(topic);
 
-    /// <summary>What a node says now; joins a question that is under way.</summary>
-    /// <exception cref="GoQueueException">No node could be asked, or it does not know the topic.</exception>
+    /// <summary>Fetches the layout, sharing any request that is already in flight.</summary>
+    /// <exception cref="GoQueueException">No node is reachable or the topic is unknown.</exception>
     public async Task<TopicLayout> RefreshAsync(string topic)
     {
         TaskCompletionSource<TopicLayout> mine = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -52,7 +52,7 @@ internal sealed class TopicCatalog : IAsyncDisposable
         return await question.ConfigureAwait(false);
     }
 
-    /// <summary>Where a partition's batches and subscriptions go: its leader if one is known, and it has said its address.</summary>
+    /// <summary>Returns the address of a partition's leader, or null if it is unknown.</summary>
     public Uri? AddressOf(TopicLayout layout, int partition) => caller.Nodes.Find(layout.LeaderOf(partition).Node);
 
     /// <summary>An in-sync replica in this rack, to read from; null when there is none. Partitions spread over several.</summary>
@@ -63,10 +63,10 @@ internal sealed class TopicCatalog : IAsyncDisposable
         return near.Length == 0 ? null : caller.Nodes.Find(near.Contains(leader) ? leader : near[partition % near.Length]);
     }
 
-    /// <summary>This address did not answer: questions go elsewhere first.</summary>
+    /// <summary>Marks an address as unresponsive, so that requests prefer other nodes.</summary>
     public void Avoid(Uri address) => caller.Nodes.Failed(address);
 
-    /// <summary>A node that does not lead has named who does. False when that is no news.</summary>
+    /// <summary>Applies a leader hint. Returns false if it is not newer than the cached leader.</summary>
     public bool Heard(string topic, int partition, LeaderHint leader)
     {
         caller.Nodes.Learn(leader.Node, leader.Endpoint);
@@ -80,10 +80,10 @@ internal sealed class TopicCatalog : IAsyncDisposable
     /// <summary>Keeps a topic up to date until disposed. The callback gets every newer layout, from any thread, and must be quick.</summary>
     public IDisposable Watch(string topic, Action<TopicLayout> changed) => feed.Watch(topic, changed);
 
-    /// <summary>What is known about a topic; null when nothing is.</summary>
+    /// <summary>Returns the cached layout, or null.</summary>
     public TopicLayout? Find(string topic) => known.GetValueOrDefault(topic);
 
-    /// <summary>Takes in what a node has said, and answers what is true of the topic now.</summary>
+    /// <summary>Merges a node's description into the cache and returns the resulting layout.</summary>
     public TopicLayout Adopt(Topic topic, long metadataVersion)
     {
         TopicLayout said = new(TopicMapping.FromWire(topic), metadataVersion, clock.Ticks);
@@ -94,7 +94,7 @@ internal sealed class TopicCatalog : IAsyncDisposable
         }
     }
 
-    /// <summary>A node has said that nothing changed.</summary>
+    /// <summary>Records a node's confirmation that the topic is unchanged.</summary>
     public void Confirm(string topic, long metadataVersion)
     {
         lock (gate)
@@ -138,7 +138,7 @@ internal sealed class TopicCatalog : IAsyncDisposable
         }
     }
 
-    /// <summary>Under the gate, so that layouts are told in the order in which they became known.</summary>
+    /// <summary>Caches a layout and notifies watchers. The caller holds <c>gate</c>, which keeps notifications in order.</summary>
     private bool Keep(TopicLayout layout)
     {
         if (known.Count >= MaxTopics && !known.ContainsKey(layout.Name))

@@ -5,7 +5,7 @@ namespace GoQueue.Client.Topics;
 /// <summary>What a producer or consumer needs to know about a topic. Immutable.</summary>
 internal sealed class TopicLayout
 {
-    // For a server that does not say.
+    // Defaults for settings that the server omits.
     private const int DefaultMaxMessageBytes = 1 << 20;
     private const int DefaultMaxAttempts = 3;
     private static readonly TimeSpan DefaultVisibility = TimeSpan.FromSeconds(30);
@@ -17,7 +17,7 @@ internal sealed class TopicLayout
     private readonly Dictionary<int, IReadOnlyList<string>> inSync = [];
 
     /// <param name="topic">As a node described it.</param>
-    /// <param name="metadataVersion">What that node knew when it did.</param>
+    /// <param name="metadataVersion">That node's metadata version.</param>
     /// <param name="fetchedAt">Ticks of the client's clock.</param>
     public TopicLayout(TopicDescription topic, long metadataVersion, long fetchedAt)
     {
@@ -67,24 +67,24 @@ internal sealed class TopicLayout
 
     public string Id { get; }
 
-    /// <summary>Of the cluster's metadata. A lower one is older news, whoever tells it.</summary>
+    /// <summary>The cluster metadata version, which is comparable across nodes.</summary>
     public long MetadataVersion { get; }
 
     public int MaxMessageBytes { get; }
 
-    /// <summary>Whether the newest value of each key stays and older ones go.</summary>
+    /// <summary>Whether the topic is compacted.</summary>
     public bool IsCompacted { get; }
 
-    /// <summary>Deliveries to a group that may fail before a message is given up.</summary>
+    /// <summary>The number of failed deliveries before a message is dead-lettered or discarded.</summary>
     public int MaxAttempts { get; }
 
-    /// <summary>How long messages are leased to a consumer of a group that does not say.</summary>
+    /// <summary>The default lease duration (visibility timeout).</summary>
     public TimeSpan Visibility { get; }
 
-    /// <summary>Rest of a message after its first failure.</summary>
+    /// <summary>The redelivery delay after a message's first failure.</summary>
     public TimeSpan RetryBackoff { get; }
 
-    /// <summary>It grows by the same amount with each failure, instead of doubling.</summary>
+    /// <summary>Whether the retry backoff grows linearly instead of doubling.</summary>
     public bool IsBackoffLinear { get; }
 
     /// <summary>Keys are placed by murmur2 modulo the partitions, and not by ranges of hashes.</summary>
@@ -98,7 +98,7 @@ internal sealed class TopicLayout
 
     public bool Has(int partition) => Array.BinarySearch(Partitions, partition) >= 0;
 
-    /// <summary>Who leads; nobody when the partition is not known or has no leader now.</summary>
+    /// <summary>Returns a partition's leader. The node ID is empty if the partition is unknown or leaderless.</summary>
     public PartitionLeader LeaderOf(int partition) => leaders.GetValueOrDefault(partition, new PartitionLeader("", -1));
 
     /// <summary>Nodes whose replicas are in sync: any of them may be read from. Empty when it is not known.</summary>
@@ -115,19 +115,21 @@ internal sealed class TopicLayout
         return PartitionOf(Murmur3.Hash(key));
     }
 
-    /// <summary>Which partition of an earlier layout had the keys that this one has now. All have the same origin where keys are placed by their number.</summary>
+    /// <summary>
+    /// Returns the partition that owned this partition's keys in an earlier layout. With modulo partitioning, all partitions share one
+    /// origin.
+    /// </summary>
     public int OriginOf(int partition, TopicLayout before) => PlacesAsKafka ? 0 : before.PartitionOf(firstHashes[Array.IndexOf(partitionsByHash, partition)]);
 
-    /// <summary>The same, still true as of then.</summary>
+    /// <summary>Returns a copy with an updated version and fetch time.</summary>
     public TopicLayout Confirmed(long metadataVersion, long fetchedAt) => new(this, Math.Max(MetadataVersion, metadataVersion), fetchedAt, leaders);
 
-    /// <summary>The same with another leader of one partition.</summary>
+    /// <summary>Returns a copy with a new leader for one partition.</summary>
     public TopicLayout With(int partition, PartitionLeader leader) =>
         new(this, MetadataVersion, FetchedAt, new Dictionary<int, PartitionLeader>(leaders) { [partition] = leader });
 
     /// <summary>
-    /// This layout as news after <paramref name="known"/>: nodes lag behind each other, so what is older is not believed, and a leader epoch once
-    /// heard of never goes back.
+    /// Merges this layout with <paramref name="known"/>. Nodes may lag, so older metadata is ignored and leader epochs never decrease.
     /// </summary>
     public TopicLayout After(TopicLayout? known)
     {
@@ -160,6 +162,6 @@ internal sealed class TopicLayout
     }
 }
 
-/// <param name="Node">Id; empty for nobody.</param>
+/// <param name="Node">The node ID; empty if there is no leader.</param>
 /// <param name="Epoch">Raised by every change of leader.</param>
 internal readonly record struct PartitionLeader(string Node, int Epoch);

@@ -24,7 +24,7 @@ public sealed record TraceSearch
     /// <summary>Matches messages with this status.</summary>
     public MessageStatus? Status { get; init; }
 
-    /// <summary>The time from the first recorded event to the last.</summary>
+    /// <summary>Matches messages with at least this much time between their first and last recorded events.</summary>
     public TimeSpan MinDuration { get; init; }
 
     /// <summary>The maximum number of messages, 1 to 1000.</summary>

@@ -2,9 +2,11 @@ using GoQueue.Contracts.V1;
 
 namespace GoQueue.Client.Transactions;
 
-/// <summary>The transaction that follows the last one of a transactional id, so that beginning it costs no call.</summary>
-/// <param name="Transaction">Its name.</param>
-/// <param name="TimeoutMillis">As the last one was begun with.</param>
-/// <param name="Ended">When the last one did, as a timestamp of the client's clock.</param>
-/// <param name="Partitions">Where it may write without the broker asking first, which holds for a moment only; empty when it was not said that it comes at once.</param>
+/// <summary>The cached next transaction of a transactional id, which lets it begin without a call.</summary>
+/// <param name="Transaction">The transaction's identity.</param>
+/// <param name="TimeoutMillis">The timeout of the previous transaction.</param>
+/// <param name="Ended">When the previous transaction ended, as a timestamp of the client's clock.</param>
+/// <param name="Partitions">
+/// The partitions that briefly stay registered for the transaction. Empty unless the client announced that it follows immediately.
+/// </param>
 internal sealed record Following(Transaction Transaction, int TimeoutMillis, long Ended, IReadOnlyCollection<PartitionName> Partitions);

@@ -56,7 +56,7 @@ public sealed class GoQueueTransaction : IAsyncDisposable
     public Task<IReadOnlyList<DeliveryReport>> PublishAsync(string topic, IReadOnlyList<ProducerMessage> messages, CancellationToken cancellationToken = default) =>
         messages.Count == 0 ? Task.FromResult<IReadOnlyList<DeliveryReport>>([]) : DoAsync(async () =>
         {
-            producer ??= transactions.TakeProducer(transaction); // under the gate
+            producer ??= transactions.TakeProducer(transaction); // guarded by gate
             IReadOnlyList<DeliveryReport> stored = await producer.SendAsync(topic, messages, cancellationToken).ConfigureAwait(false);
             used.Add(stored);
             return stored;
@@ -179,7 +179,7 @@ public sealed class GoQueueTransaction : IAsyncDisposable
         }
     }
 
-    /// <summary>Again only while it is certain that nothing was done: what is done twice in one transaction would be committed twice.</summary>
+    /// <summary>Retries a call only if it certainly had no effect, because a duplicate operation would be committed twice.</summary>
     private async Task<TResponse> CallAsync<TResponse>(string method, IMessage request, MessageParser<TResponse> parser, CancellationToken cancellationToken)
         where TResponse : IMessage<TResponse>
     {
@@ -245,7 +245,7 @@ public sealed class GoQueueTransaction : IAsyncDisposable
         }
     }
 
-    /// <summary>Neighbours that were leased together go as one.</summary>
+    /// <summary>Merges consecutive messages of the same lease into ranges.</summary>
     private static LeasePart[] Parts(GroupMessage[] inOrder)
     {
         List<LeasePart> parts = [];

@@ -25,10 +25,10 @@ public sealed class GoQueueTransactions
     private readonly ConcurrentBag<TransactionalProducer> idle = [];
     private volatile bool isClosed;
 
-    /// <summary>A client that does one transaction after the other begins the next one so soon.</summary>
+    /// <summary>A transaction that begins within this time of the previous one counts as part of a series.</summary>
     private static readonly TimeSpan AtOnce = TimeSpan.FromSeconds(1);
 
-    /// <summary>The broker waits for it twice as long.</summary>
+    /// <summary>How long the client relies on the partitions kept for the next transaction. The broker keeps them twice as long.</summary>
     private static readonly TimeSpan NextWait = TimeSpan.FromSeconds(5);
 
     private readonly ConcurrentDictionary<string, Following> next = new(StringComparer.Ordinal);
@@ -97,7 +97,7 @@ public sealed class GoQueueTransactions
     public Task<TransactionsCancelResponse> AbortAsync(TransactionsCancelRequest request, CancellationToken cancellationToken = default) =>
         CallAsync("Cancel", request, TransactionsCancelResponse.Parser, cancellationToken);
 
-    /// <summary>For the messages of this transaction, until it is given back.</summary>
+    /// <summary>Rents a producer for this transaction's messages.</summary>
     internal TransactionalProducer TakeProducer(Transaction transaction)
     {
         TransactionalProducer producer = idle.TryTake(out TransactionalProducer? used) ? used : new TransactionalProducer(createProducer, options);
@@ -105,7 +105,7 @@ public sealed class GoQueueTransactions
         return producer;
     }
 
-    /// <summary>Nothing of its transaction is on its way.</summary>
+    /// <summary>Returns a producer to the pool. It must have no pending messages.</summary>
     internal async ValueTask GiveBackAsync(TransactionalProducer producer)
     {
         if (!isClosed && idle.Count < MaxIdleProducers)
@@ -126,11 +126,11 @@ public sealed class GoQueueTransactions
         }
     }
 
-    /// <summary>Asks until it is known how the transaction ended, for twice the time of a request.</summary>
-    /// <param name="transaction">Its name.</param>
-    /// <param name="timeoutMillis">As it was begun with.</param>
-    /// <param name="kept">Where the next one will write, if it follows at once.</param>
-    /// <param name="isCommit">Else it is aborted.</param>
+    /// <summary>Commits or aborts a transaction, retrying for up to twice the request timeout until the outcome is known.</summary>
+    /// <param name="transaction">The transaction's identity.</param>
+    /// <param name="timeoutMillis">The timeout with which the transaction began.</param>
+    /// <param name="kept">The partitions to keep registered for a transaction that follows immediately.</param>
+    /// <param name="isCommit">True to commit, false to abort.</param>
     /// <param name="cancellationToken">Stops waiting.</param>
     internal async Task EndAsync(Transaction transaction, int timeoutMillis, IReadOnlyCollection<PartitionName> kept, bool isCommit, CancellationToken cancellationToken)
     {
@@ -141,7 +141,7 @@ public sealed class GoQueueTransactions
         next[transaction.TransactionalId] = new Following(following, timeoutMillis, options.Time.GetTimestamp(), kept);
     }
 
-    /// <summary>For calls that may be made again whatever became of the first.</summary>
+    /// <summary>Retries an idempotent call.</summary>
     private async Task<TResponse> RetryAsync<TResponse>(string method, IMessage request, MessageParser<TResponse> parser, CancellationToken cancellationToken)
         where TResponse : IMessage<TResponse>
     {

@@ -1,6 +1,6 @@
 namespace GoQueue.Client.Transactions;
 
-/// <summary>The messages of one call, until all of them are settled. Told by one thread at a time.</summary>
+/// <summary>Collects the delivery reports of one publish call. Updated by one thread at a time.</summary>
 internal sealed class PublishedMessages
 {
     private readonly DeliveryReport[] reports;
@@ -13,12 +13,12 @@ internal sealed class PublishedMessages
         left = count;
     }
 
-    /// <summary>One for each message; or the first failure.</summary>
+    /// <summary>Completes with one report per message, or fails with the first error.</summary>
     public Task<IReadOnlyList<DeliveryReport>> Reports => all.Task;
 
     public void Fail(Exception because) => all.TrySetException(because);
 
-    /// <summary>True with the last one.</summary>
+    /// <summary>Records one message's result. Returns true when all messages are settled.</summary>
     public bool Settle(int index, in DeliveryReport report, GoQueueException? error)
     {
         reports[index] = report;

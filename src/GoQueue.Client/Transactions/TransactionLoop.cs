@@ -4,15 +4,15 @@ using GoQueue.Core;
 namespace GoQueue.Client.Transactions;
 
 /// <summary>
-/// Takes messages, has them handled in a transaction that acknowledges them too, and commits it. When that fails, each half of its messages is tried alone, and halves of those, until one that does not
-/// work takes no others with it.
+/// Runs the handler on batches of messages, each in a transaction that also acknowledges them. A failed batch is bisected until the failing
+/// messages are isolated.
 /// </summary>
 internal sealed class TransactionLoop(
     GroupContext context, MessageSource source, GoQueueTransactions transactions, string transactionalId, int maxMessages, Func<IReadOnlyList<GroupMessage>, GoQueueTransaction, CancellationToken, Task> handler)
 {
     private int failures;
 
-    /// <summary>Ends after <paramref name="stop"/>, when the transaction under way is ended.</summary>
+    /// <summary>Runs until <paramref name="stop"/> is cancelled and the current transaction has ended.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         try
@@ -55,12 +55,12 @@ internal sealed class TransactionLoop(
         if (problem is GoQueueException { Code: ErrorCode.InvalidProducerEpoch } fenced)
         {
             GiveBack(batch);
-            throw fenced; // another one runs with this transactional id, and both would go on fencing each other
+            throw fenced; // Another instance uses this transactional id; retrying would make them fence each other forever.
         }
 
         if (problem is GoQueueException { IsRetriable: true } || stop.IsCancellationRequested || batch.Exists(static message => message.IsTakenAway))
         {
-            GiveBack(batch); // no fault of the messages
+            GiveBack(batch); // not caused by the messages
             await Task.Delay(Backoff.After(++failures, context.Client), context.Client.Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return;
         }
@@ -75,7 +75,7 @@ internal sealed class TransactionLoop(
         int half = batch.Count / 2;
         foreach (List<GroupMessage> part in (List<GroupMessage>[])[batch[..half], batch[half..]])
         {
-            part.RemoveAll(static message => message.IsSettled); // they come again
+            part.RemoveAll(static message => message.IsSettled); // they will be redelivered
             if (part.Count > 0)
             {
                 await HandleAsync(part, stop).ConfigureAwait(false);
@@ -83,7 +83,7 @@ internal sealed class TransactionLoop(
         }
     }
 
-    /// <summary>Null when everything is committed.</summary>
+    /// <summary>Runs one transaction. Returns the error, or null if it committed.</summary>
     private async Task<Exception?> TryAsync(List<GroupMessage> batch)
     {
         try
@@ -92,7 +92,8 @@ internal sealed class TransactionLoop(
             await using (transaction.ConfigureAwait(false))
             {
                 await handler(batch, transaction, CancellationToken.None).ConfigureAwait(false);
-                await transaction.AckAsync([.. batch.Where(static message => !message.IsSettled || message.IsTakenAway)]).ConfigureAwait(false); // refused for those that were taken away
+                // fails if any lease was lost
+                await transaction.AckAsync([.. batch.Where(static message => !message.IsSettled || message.IsTakenAway)]).ConfigureAwait(false);
                 await transaction.CommitAsync().ConfigureAwait(false);
                 return null;
             }

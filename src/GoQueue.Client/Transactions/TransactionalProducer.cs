@@ -5,8 +5,8 @@ using GoQueue.Core;
 namespace GoQueue.Client.Transactions;
 
 /// <summary>
-/// Sends the messages of transactions, of one after the other, in batches to the leaders of their partitions. Batches are numbered as those of every idempotent producer, so one that is sent again
-/// after a lost answer is in its transaction once.
+/// Publishes the messages of one transaction at a time, in batches to the partition leaders. Batches carry idempotent sequence numbers, so
+/// a retry after a lost response creates no duplicate.
 /// </summary>
 internal sealed class TransactionalProducer : IAsyncDisposable
 {
@@ -14,8 +14,8 @@ internal sealed class TransactionalProducer : IAsyncDisposable
     private readonly ConcurrentDictionary<int, PublishedMessages> underWay = new();
     private int lastNumber;
 
-    /// <param name="create">Makes a producer with these options.</param>
-    /// <param name="client">Of the client.</param>
+    /// <param name="create">Creates a producer with the given options.</param>
+    /// <param name="client">The client's options.</param>
     public TransactionalProducer(Func<ProducerOptions, GoQueueProducer> create, GoQueueClientOptions client)
     {
         TimeSpan patience = TimeSpan.FromTicks(Math.Min(client.RequestTimeout.Ticks * 2, TimeSpan.TicksPerDay));
@@ -24,13 +24,13 @@ internal sealed class TransactionalProducer : IAsyncDisposable
 
     public void Enter(long producerId, int epoch) => producer.Enter(new ProducerTransaction(new ProducerIdentity(producerId, (short)epoch)));
 
-    /// <summary>After it nothing of the transaction is on its way.</summary>
+    /// <summary>Fails the transaction's pending messages, so that none remain.</summary>
     public async Task LeaveAsync()
     {
         if (!underWay.IsEmpty)
         {
             await producer.LeaveTransactionAsync(new GoQueueException(ErrorCode.TransactionEnded, "the transaction ended before the message was acknowledged")).ConfigureAwait(false);
-            underWay.Clear(); // calls whose messages were not all taken
+            underWay.Clear(); // calls whose messages were not all accepted
         }
     }
 
@@ -46,13 +46,14 @@ internal sealed class TransactionalProducer : IAsyncDisposable
             int next = producer.EnqueueTogether(topic, messages, 0, firstTag);
             while (next < messages.Count)
             {
-                await producer.EnqueueAsync(topic, messages[next], firstTag + next, cancellationToken).ConfigureAwait(false); // waits until there is room, or the topic is known
+                // waits for buffer space or metadata
+                await producer.EnqueueAsync(topic, messages[next], firstTag + next, cancellationToken).ConfigureAwait(false);
                 next = producer.EnqueueTogether(topic, messages, next + 1, firstTag);
             }
         }
         catch (Exception refusal)
         {
-            sent.Fail(refusal); // those before it are on their way, and settled when the transaction is left
+            sent.Fail(refusal); // earlier messages are in flight and are settled when the transaction ends
         }
 
         return await sent.Reports.WaitAsync(cancellationToken).ConfigureAwait(false);

@@ -1,11 +1,13 @@
 namespace GoQueue.Client.Transactions;
 
-/// <summary>Where a transaction has done something, and whether the next one is likely to follow at once in the same places. Any thread.</summary>
-/// <param name="before">Where it could write without the broker asking first.</param>
-/// <param name="isSeries">It followed another one at once.</param>
+/// <summary>Tracks a transaction's partitions and decides whether to keep them registered for the next transaction. Thread-safe.</summary>
+/// <param name="before">The partitions kept from the previous transaction.</param>
+/// <param name="isSeries">Whether this transaction began immediately after the previous one.</param>
 internal sealed class UsedPartitions(IReadOnlyCollection<PartitionName> before, bool isSeries)
 {
-    /// <summary>Each of them hears of every end, also of transactions that have nothing there.</summary>
+    /// <summary>
+    /// The maximum number of kept partitions. Each gets every transaction's marker, even if the transaction wrote nothing there.
+    /// </summary>
     private const int MaxKept = 64;
 
     private readonly HashSet<PartitionName> used = [];
@@ -29,7 +31,7 @@ internal sealed class UsedPartitions(IReadOnlyCollection<PartitionName> before, 
         }
     }
 
-    /// <summary>To be kept for the next transaction; empty when that is not worth it.</summary>
+    /// <summary>Returns the partitions to keep for the next transaction; empty if keeping them is not worthwhile.</summary>
     public IReadOnlyCollection<PartitionName> Kept()
     {
         lock (used)

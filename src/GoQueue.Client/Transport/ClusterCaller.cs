@@ -5,8 +5,8 @@ using Google.Protobuf;
 namespace GoQueue.Client.Transport;
 
 /// <summary>
-/// Calls with one answer, at any node: nodes pass on what another one leads. One that cannot be reached, or is stopping, is left for the next one,
-/// as long as that cannot do a thing twice.
+/// Sends unary calls to any node, which forwards them to the leader if needed. Fails over from an unreachable or stopping node, unless that
+/// could duplicate the operation.
 /// </summary>
 internal sealed class ClusterCaller(GoQueueClientOptions options, ClusterNodes nodes) : IDisposable
 {
@@ -16,10 +16,10 @@ internal sealed class ClusterCaller(GoQueueClientOptions options, ClusterNodes n
 
     /// <param name="method">Name of the method.</param>
     /// <param name="request">The request.</param>
-    /// <param name="parser">Of the answer.</param>
-    /// <param name="isRepeatable">It may reach two nodes without harm; else it goes to another one only if it certainly reached none.</param>
+    /// <param name="parser">The response parser.</param>
+    /// <param name="isRepeatable">Whether the call is idempotent. If not, it fails over only when it certainly reached no node.</param>
     /// <param name="cancellationToken">Stops waiting.</param>
-    /// <exception cref="GoQueueException">The call was refused, timed out or did not get through anywhere.</exception>
+    /// <exception cref="GoQueueException">The call was rejected, timed out or reached no node.</exception>
     public async Task<TResponse> CallAsync<TResponse>(
         string method, IMessage request, MessageParser<TResponse> parser, bool isRepeatable, CancellationToken cancellationToken)
         where TResponse : IMessage<TResponse>
@@ -45,7 +45,7 @@ internal sealed class ClusterCaller(GoQueueClientOptions options, ClusterNodes n
         }
     }
 
-    /// <summary>The same at one address, and no other.</summary>
+    /// <summary>Sends a call to one address, without failover.</summary>
     public Task<TResponse> CallAtAsync<TResponse>(Uri address, string method, IMessage request, MessageParser<TResponse> parser, CancellationToken cancellationToken)
         where TResponse : IMessage<TResponse> => ChannelTo(address).CallAsync(method, request, parser, cancellationToken);
 

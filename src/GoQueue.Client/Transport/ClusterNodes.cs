@@ -1,28 +1,28 @@
 namespace GoQueue.Client.Transport;
 
 /// <summary>
-/// The nodes a client can go to: those it was given, and those it has heard of. Any thread. A node that does not answer goes to the end of the
-/// line, so that whoever asks next goes to another one, and has a circuit breaker for those who would rather go to it (ADR 0047).
+/// The bootstrap and discovered nodes. An unresponsive node moves to the end of the preference order and gets a circuit breaker for callers
+/// that prefer that node (ADR 0047). Thread-safe.
 /// </summary>
 internal sealed class ClusterNodes(GoQueueClientOptions options, IReadOnlyList<Uri> given)
 {
     private readonly Lock gate = new();
     private volatile Known known = new([], [], [.. given]);
-    private volatile Circuit[] circuits = []; // of the nodes that did not answer when they were last asked
+    private volatile Circuit[] circuits = []; // nodes that did not respond to their last request
 
-    /// <summary>Where to ask what any node can answer.</summary>
+    /// <summary>The preferred address for requests that any node can serve.</summary>
     public Uri Any => known.InLine[0];
 
     /// <summary>Addresses known.</summary>
     public int Count => known.InLine.Length;
 
-    /// <summary>Where this node takes calls; null when it has not been heard of, or has said no address.</summary>
+    /// <summary>Returns a node's address, or null if it is unknown.</summary>
     public Uri? Find(string node) => known.ById.GetValueOrDefault(node);
 
-    /// <summary>Where this node stands; null when it has not said.</summary>
+    /// <summary>Returns a node's rack, or null if it reported none.</summary>
     public string? RackOf(string node) => known.Racks.GetValueOrDefault(node);
 
-    /// <summary>All nodes of the cluster. Those given stay, at the end: they are what is left when all others have gone.</summary>
+    /// <summary>Replaces the node list. The bootstrap addresses are kept as a last resort.</summary>
     public void Learn(IEnumerable<(string Node, string Endpoint, string Rack)> nodes)
     {
         lock (gate)
@@ -47,14 +47,14 @@ internal sealed class ClusterNodes(GoQueueClientOptions options, IReadOnlyList<U
                 return;
             }
 
-            // Who is in line keeps its place: it may be there for a reason.
+            // Keep the existing order, which reflects past failures.
             Uri[] wanted = [.. byId.Values.Concat(given).Distinct()];
             known = new Known(byId, racks, [.. known.InLine.Intersect(wanted), .. wanted.Except(known.InLine)]);
             circuits = [.. circuits.Where(one => wanted.Contains(one.Address))];
         }
     }
 
-    /// <summary>One node, from an answer that names it.</summary>
+    /// <summary>Adds or updates one node that a response names.</summary>
     public Uri? Learn(string node, string endpoint)
     {
         if (AddressOf(endpoint) is not { } address)
@@ -74,8 +74,8 @@ internal sealed class ClusterNodes(GoQueueClientOptions options, IReadOnlyList<U
     }
 
     /// <summary>
-    /// Whether to go to this node with what another one could do as well: not while it rests after a failure. Then one caller gets true, and the others when that one was answered.
-    /// One look while every node answers.
+    /// Returns whether the node's circuit breaker allows a request that another node could also serve. After the backoff, one caller may
+    /// probe the node, and the others may follow once it responds. Costs one check while all nodes are healthy.
     /// </summary>
     public bool MayTry(Uri address)
     {
@@ -98,12 +98,13 @@ internal sealed class ClusterNodes(GoQueueClientOptions options, IReadOnlyList<U
                 return false;
             }
 
-            circuits = [.. circuits[..at], circuit with { RestsUntil = After(options.RetryBackoffMax) }, .. circuits[(at + 1)..]]; // should nobody hear what became of this call
+            // in case the probe's outcome is never reported
+            circuits = [.. circuits[..at], circuit with { RestsUntil = After(options.RetryBackoffMax) }, .. circuits[(at + 1)..]];
             return true;
         }
     }
 
-    /// <summary>This address answered.</summary>
+    /// <summary>Records a response and closes the address's circuit breaker.</summary>
     public void Answered(Uri address)
     {
         if (circuits.Length > 0)
@@ -115,7 +116,7 @@ internal sealed class ClusterNodes(GoQueueClientOptions options, IReadOnlyList<U
         }
     }
 
-    /// <summary>This address did not answer.</summary>
+    /// <summary>Records a missing response and opens the address's circuit breaker.</summary>
     public void Failed(Uri address)
     {
         lock (gate)
@@ -130,7 +131,7 @@ internal sealed class ClusterNodes(GoQueueClientOptions options, IReadOnlyList<U
         }
     }
 
-    /// <summary>Nodes do not say whether they speak TLS: they do what those given do.</summary>
+    /// <summary>Builds a node's URI with the bootstrap scheme, because nodes do not advertise whether they use TLS.</summary>
     private Uri? AddressOf(string endpoint) =>
         endpoint.Length > 0 && Uri.TryCreate($"{given[0].Scheme}://{endpoint}", UriKind.Absolute, out Uri? address) ? address : null;
 

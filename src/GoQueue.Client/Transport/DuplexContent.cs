@@ -2,9 +2,7 @@ using System.Net;
 
 namespace GoQueue.Client.Transport;
 
-/// <summary>
-/// The request body of a full-duplex call: hands the stream of the request to whoever drives the call, and ends when they say so.
-/// </summary>
+/// <summary>The request body of a full-duplex call. It exposes the request stream and stays open until the caller finishes it.</summary>
 internal sealed class DuplexContent : HttpContent
 {
     private readonly TaskCompletionSource<Stream> opened = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -10,17 +10,19 @@ using Google.Protobuf;
 namespace GoQueue.Client.Transport;
 
 /// <summary>
-/// gRPC calls to one node over HTTP/2. A channel has one connection (more only when the node's limit of calls on a connection is reached), so
-/// whoever moves bulk data has a channel of its own. Calls may be made from any thread; the owner disposes the channel.
+/// gRPC calls to one node over HTTP/2. A channel uses one connection until it reaches the node's stream limit, so producers and consumers
+/// have their own channels. Thread-safe. The owner disposes the channel.
 /// </summary>
 internal sealed class GrpcChannel : IDisposable
 {
-    /// <summary>What the other side may send ahead on one call; below it a fast reader waits for window updates (docs/rules.md, performance rule 9).</summary>
+    /// <summary>
+    /// The stream flow-control window. A smaller one stalls a fast reader on window updates (docs/rules.md, performance rule 9).
+    /// </summary>
     private const int CallWindowBytes = 4 << 20;
 
     /// <summary>
-    /// Largest answer to a unary call: a message of the largest kind (64 MiB), alone in the answer to a Fetch, with its key, headers and the fields around it. A list of 10,000
-    /// topics stays far below.
+    /// The maximum unary response size. It fits a Fetch response with one maximum-size message (64 MiB) plus its key, headers and envelope.
+    /// A list of 10,000 topics is far smaller.
     /// </summary>
     private const int MaxAnswerBytes = 80 << 20;
 
@@ -41,7 +43,7 @@ internal sealed class GrpcChannel : IDisposable
             ConnectTimeout = options.ConnectTimeout,
             EnableMultipleHttp2Connections = true,
             InitialHttp2StreamWindowSize = CallWindowBytes,
-            KeepAlivePingDelay = TimeSpan.FromSeconds(20), // finds a node that vanished under an idle stream
+            KeepAlivePingDelay = TimeSpan.FromSeconds(20), // detects a dead node on an idle stream
             KeepAlivePingTimeout = TimeSpan.FromSeconds(10),
             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
             PooledConnectionIdleTimeout = TimeSpan.FromMinutes(5),
@@ -59,14 +61,16 @@ internal sealed class GrpcChannel : IDisposable
         invoker = new HttpMessageInvoker(handler, disposeHandler: true);
     }
 
-    /// <summary>One request, one answer, within the request time-out.</summary>
-    /// <exception cref="GoQueueException">The call was refused, timed out or did not get through.</exception>
+    /// <summary>Makes a unary call within the request timeout.</summary>
+    /// <exception cref="GoQueueException">The call was rejected, timed out or could not connect.</exception>
     public Task<TResponse> CallAsync<TResponse>(string method, IMessage request, MessageParser<TResponse> parser, CancellationToken cancellationToken)
         where TResponse : IMessage<TResponse> =>
         CallAsync(method, request, answer => parser.ParseFrom(answer.Span), options.RequestTimeout, cancellationToken);
 
-    /// <summary>The same for answers that are read in place: <paramref name="read"/> keeps a reference of its own if it needs the bytes for longer.</summary>
-    /// <exception cref="GoQueueException">The call was refused, timed out or did not get through.</exception>
+    /// <summary>
+    /// Makes a unary call and parses the response in place. <paramref name="read"/> must take its own reference to keep the buffer.
+    /// </summary>
+    /// <exception cref="GoQueueException">The call was rejected, timed out or could not connect.</exception>
     public async Task<T> CallAsync<T>(string method, IMessage request, Func<SharedBuffer, T> read, TimeSpan longest, CancellationToken cancellationToken)
     {
         string? credential = CurrentCredential();
@@ -125,15 +129,17 @@ internal sealed class GrpcChannel : IDisposable
         }
     }
 
-    /// <summary>The calls that carry messages go by <see cref="Http2Channel"/>, unless that is switched off or does not understand the node.</summary>
+    /// <summary>
+    /// Whether streaming calls use <see cref="Http2Channel"/>. False if it is disabled or has hit a protocol error with this node.
+    /// </summary>
     private bool IsLean => !options.UsesHttpClient && streams.IsUsable;
 
-    /// <summary>Opens a call with one request and many answers: completes with the response headers.</summary>
+    /// <summary>Opens a server-streaming call. Completes when the response headers arrive.</summary>
     /// <param name="method">Name of the method.</param>
     /// <param name="request">The request.</param>
-    /// <param name="maxMessageBytes">A larger answer breaks the call.</param>
-    /// <param name="cancellationToken">Ends the call, also later.</param>
-    /// <exception cref="GoQueueException">The call was refused at once or did not get through.</exception>
+    /// <param name="maxMessageBytes">The size limit of a response; a larger one fails the call.</param>
+    /// <param name="cancellationToken">Cancels the call, even after it has opened.</param>
+    /// <exception cref="GoQueueException">The call was rejected immediately or could not connect.</exception>
     public async Task<IAnswerStream> OpenStreamAsync(string method, IMessage request, int maxMessageBytes, CancellationToken cancellationToken)
     {
         if (!IsLean)
@@ -161,19 +167,18 @@ internal sealed class GrpcChannel : IDisposable
         }
     }
 
-    /// <summary>A full-duplex call, to be run.</summary>
+    /// <summary>Creates a full-duplex call without starting it.</summary>
     /// <param name="method">Name of the method.</param>
-    /// <param name="maxAnswerBytes">A larger answer breaks the call.</param>
-    /// <param name="take">Looks at an answer in place, quickly.</param>
-    /// <param name="wake">Told once after the answers that came together, and when the call is open.</param>
+    /// <param name="maxAnswerBytes">The size limit of a response; a larger one fails the call.</param>
+    /// <param name="take">Processes a response in place. Must return quickly.</param>
+    /// <param name="wake">Invoked when the call opens, and once after each burst of responses.</param>
     public IDuplexCall NewDuplexCall(string method, int maxAnswerBytes, Action<ReadOnlyMemory<byte>> take, Action wake) =>
         IsLean ? streams.NewDuplexCall(ServicePath + method, maxAnswerBytes, take, wake) : new HttpDuplexCall(this, method, maxAnswerBytes, take, wake);
 
     /// <summary>
-    /// Opens a call whose answers are read from a stream: completes with the response headers. The caller disposes the response, which ends
-    /// the call.
+    /// Opens a call with a streamed response and completes when the headers arrive. The caller disposes the response, which ends the call.
     /// </summary>
-    /// <exception cref="GoQueueException">The call was refused at once or did not get through.</exception>
+    /// <exception cref="GoQueueException">The call was rejected immediately or could not connect.</exception>
     public async Task<HttpResponseMessage> OpenAsync(string method, HttpContent content, CancellationToken cancellationToken)
     {
         HttpRequestMessage message = NewRequest(method, content); // disposing it would dispose the content, which is in use as long as the call
@@ -188,17 +193,17 @@ internal sealed class GrpcChannel : IDisposable
         }
     }
 
-    /// <summary>Nothing of the call can have reached a node.</summary>
+    /// <summary>Returns whether the call certainly reached no node.</summary>
     public static bool NeverConnected(GoQueueException failure) =>
         failure.InnerException is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError };
 
-    /// <summary>Who leads instead, when a call that was read to its end was refused for that.</summary>
+    /// <summary>Returns the leader hint of a fully read response, if any.</summary>
     public static LeaderHint? LeaderAfter(HttpResponseMessage response) => LeaderHint.Read(response.TrailingHeaders) ?? LeaderHint.Read(response.Headers);
 
-    /// <summary>Where the log parts from what was read, when a call that was read to its end was refused for that.</summary>
+    /// <summary>Returns the log divergence reported in a fully read response, if any.</summary>
     public static Divergence? DivergenceAfter(HttpResponseMessage response) => DivergenceTrailers.Read(response.TrailingHeaders) ?? DivergenceTrailers.Read(response.Headers);
 
-    /// <summary>How a call ended whose body was read to its end.</summary>
+    /// <summary>Returns the status of a fully read response.</summary>
     public static Error EndOf(HttpResponseMessage response) =>
         GrpcStatusReader.Read(response.TrailingHeaders) ?? GrpcStatusReader.Read(response.Headers)
             ?? new Error(ErrorCode.Unreachable, "the connection closed before the call returned a status");
@@ -211,10 +216,10 @@ internal sealed class GrpcChannel : IDisposable
         return content;
     }
 
-    /// <summary>What went wrong below gRPC, in our terms.</summary>
+    /// <summary>Translates a transport failure into a client exception.</summary>
     public GoQueueException Translate(Exception failure) => Translate(address, failure);
 
-    /// <summary>The same for a call to that address; null when none was chosen yet.</summary>
+    /// <summary>Translates a transport failure of a call to the given address, which is null if no node was chosen yet.</summary>
     public static GoQueueException Translate(Uri? address, Exception failure)
     {
         if (failure is GoQueueException ours)
@@ -254,8 +259,8 @@ internal sealed class GrpcChannel : IDisposable
         invoker.Dispose();
     }
 
-    /// <summary>Refuses a response that is not gRPC, or that begins with its end.</summary>
-    /// <exception cref="GoQueueException">Why.</exception>
+    /// <summary>Throws if a response is not gRPC or is a trailers-only error.</summary>
+    /// <exception cref="GoQueueException">The response is not gRPC or reports an error.</exception>
     public static HttpResponseMessage Check(Uri address, HttpResponseMessage response)
     {
         if (response.StatusCode != HttpStatusCode.OK || response.Content.Headers.ContentType?.MediaType?.StartsWith("application/grpc", StringComparison.Ordinal) != true)

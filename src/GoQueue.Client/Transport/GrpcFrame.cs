@@ -14,7 +14,7 @@ internal static class GrpcFrame
         BinaryPrimitives.WriteUInt32BigEndian(destination[1..], (uint)messageBytes);
     }
 
-    /// <summary>The length of the message behind this prefix.</summary>
+    /// <summary>Validates a prefix and returns the length of the message that follows it.</summary>
     /// <exception cref="GoQueueException">It is compressed or too large.</exception>
     public static int CheckPrefix(ReadOnlySpan<byte> prefix, int maxMessageBytes)
     {

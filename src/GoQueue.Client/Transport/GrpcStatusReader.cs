@@ -6,7 +6,7 @@ using Google.Protobuf;
 
 namespace GoQueue.Client.Transport;
 
-/// <summary>Reads how a call ended: <c>grpc-status</c> and its company in the trailers, or in the headers of a call without a body.</summary>
+/// <summary>Reads <c>grpc-status</c> and related fields from the trailers, or from the headers of a call without a body.</summary>
 internal static class GrpcStatusReader
 {
     /// <summary>Null when these headers hold no status. Success has the code <see cref="ErrorCode.None"/>.</summary>
@@ -42,7 +42,7 @@ internal static class GrpcStatusReader
     private static string? Value(HttpHeaders headers, string name) =>
         headers.NonValidated.TryGetValues(name, out HeaderStringValues values) ? values.ToString() : null;
 
-    /// <summary>Details are a help, not a duty: what cannot be read is left out.</summary>
+    /// <summary>Parses the optional error details. Returns null if they are malformed.</summary>
     private static ErrorInfo? Details(string? base64)
     {
         if (base64 is null)
@@ -64,7 +64,7 @@ internal static class GrpcStatusReader
         }
         catch (Exception problem) when (problem is FormatException or InvalidProtocolBufferException)
         {
-            // not ours
+            // Ignore unreadable details.
         }
 
         return null;

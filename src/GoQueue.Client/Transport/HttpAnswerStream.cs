@@ -2,7 +2,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Client.Transport;
 
-/// <summary>The answers of a call by <see cref="HttpClient"/>.</summary>
+/// <summary>The response stream of a call made through <see cref="HttpClient"/>.</summary>
 internal sealed class HttpAnswerStream : IAnswerStream
 {
     private readonly Stream body;

@@ -1,11 +1,11 @@
 namespace GoQueue.Client.Transport;
 
 /// <summary>A full-duplex call by <see cref="HttpClient"/>.</summary>
-/// <param name="channel">Carries it.</param>
+/// <param name="channel">The call's channel.</param>
 /// <param name="method">Name of the method.</param>
-/// <param name="maxAnswerBytes">A larger answer breaks the call.</param>
-/// <param name="take">Looks at an answer in place.</param>
-/// <param name="wake">Told once after the answers that came together, and when the call is open.</param>
+/// <param name="maxAnswerBytes">The size limit of a response; a larger one fails the call.</param>
+/// <param name="take">Processes a response in place.</param>
+/// <param name="wake">Invoked when the call opens, and once after each burst of responses.</param>
 internal sealed class HttpDuplexCall(GrpcChannel channel, string method, int maxAnswerBytes, Action<ReadOnlyMemory<byte>> take, Action wake) : IDuplexCall
 {
     private readonly DuplexContent content = new();
@@ -18,7 +18,7 @@ internal sealed class HttpDuplexCall(GrpcChannel channel, string method, int max
         try
         {
             Task<HttpResponseMessage> opening = channel.OpenAsync(method, content, cancellationToken);
-            _ = AcceptStreamAsync(); // ends with the content at the latest, and keeps its failures
+            _ = AcceptStreamAsync(); // never throws, and ends at the latest with the content
             HttpResponseMessage response = await opening.ConfigureAwait(false);
             Stream body = await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
             await using (body.ConfigureAwait(false))

@@ -2,11 +2,11 @@ using System.Net.Http.Headers;
 
 namespace GoQueue.Client.Transport;
 
-/// <summary>Who leads a partition, as a node says that does not.</summary>
+/// <summary>A partition's current leader, as reported by a node that is not the leader.</summary>
 /// <param name="Endpoint"><c>host:port</c>; empty when that node does not know it.</param>
 internal sealed record LeaderHint(string Node, string Endpoint, int Epoch)
 {
-    /// <summary>From the headers or trailers of a call that was refused; null when they name nobody.</summary>
+    /// <summary>Reads the hint from a rejected call's headers or trailers; null if absent.</summary>
     public static LeaderHint? Read(HttpHeaders headers) =>
         Value(headers, "goqueue-leader") is { Length: > 0 } node && int.TryParse(Value(headers, "goqueue-leader-epoch"), out int epoch)
             ? new LeaderHint(node, Value(headers, "goqueue-leader-endpoint") ?? "", epoch)

@@ -23,8 +23,8 @@ internal sealed class MessageStream(Stream body, int maxMessageBytes) : IDisposa
     public ValueTask<SharedBuffer?> ReadAsync(CancellationToken cancellationToken) => ReadAsync(null, null, cancellationToken);
 
     /// <summary>
-    /// As the plain read, but waits for <paramref name="admit"/> once the size is known and before any memory is taken; when the message then
-    /// cannot be read, <paramref name="dismiss"/> is told the same size.
+    /// Reads the next message, awaiting <paramref name="admit"/> with its size before allocating. If the read then fails, invokes
+    /// <paramref name="dismiss"/> with the same size.
     /// </summary>
     public async ValueTask<SharedBuffer?> ReadAsync(Func<int, CancellationToken, ValueTask>? admit, Action<int>? dismiss, CancellationToken cancellationToken)
     {
@@ -101,7 +101,7 @@ internal sealed class MessageStream(Stream body, int maxMessageBytes) : IDisposa
         return length;
     }
 
-    /// <summary>Makes at least <paramref name="count"/> bytes stand in the buffer; false when the body ends exactly here.</summary>
+    /// <summary>Buffers at least <paramref name="count"/> bytes. Returns false if the body ends with nothing buffered.</summary>
     private async ValueTask<bool> FillAsync(int count, CancellationToken cancellationToken)
     {
         while (end - start < count)

@@ -5,12 +5,12 @@ using GoQueue.Core;
 
 namespace GoQueue.Client.Wire;
 
-/// <summary>What the server says about one batch: <c>goqueue.v1.PublishStreamResponse</c>.</summary>
+/// <summary>The response to one batch: <c>goqueue.v1.PublishStreamResponse</c>.</summary>
 internal readonly struct PublishAnswer
 {
     public ulong Correlation { get; private init; }
 
-    /// <summary>-1 when refused, or with acks none.</summary>
+    /// <summary>The batch's first offset; -1 if it was rejected, or with acks=none.</summary>
     public long BaseOffset { get; private init; }
 
     /// <summary><see cref="ErrorCode.None"/> when stored.</summary>
@@ -23,13 +23,13 @@ internal readonly struct PublishAnswer
     /// <summary>Largest timestamp of the batch as stored, ms.</summary>
     public long TimestampMillis { get; private init; }
 
-    /// <summary>Messages that were there already; null when there are none.</summary>
+    /// <summary>The deduplicated messages, or null if there are none.</summary>
     public DuplicateMessage[]? Duplicates { get; private init; }
 
-    /// <summary>Who leads the partition, from a node that does not.</summary>
+    /// <summary>The current leader, if the responding node is not the leader.</summary>
     public LeaderHint? Leader { get; private init; }
 
-    /// <summary>What the end of a call says of the batch that it could not take.</summary>
+    /// <summary>Creates an error response for the batch that caused a call to fail.</summary>
     public static PublishAnswer Refused(Error error) => new() { BaseOffset = -1, Error = error };
 
     public static PublishAnswer Parse(ReadOnlySpan<byte> message)

@@ -12,10 +12,10 @@ internal readonly struct PublishRequestFrame(ulong correlation, ReadOnlyMemory<b
     /// <summary>Bytes of everything but the batch, at most.</summary>
     private const int MaxHeadBytes = GrpcFrame.PrefixBytes + (6 * 11);
 
-    /// <summary>Room to have before <see cref="Write"/>.</summary>
+    /// <summary>Returns the buffer size that <see cref="Write"/> needs.</summary>
     public int MaxSize(int batchBytes) => MaxHeadBytes + topic.Length + batchBytes;
 
-    /// <summary>Writes the frame and answers its size.</summary>
+    /// <summary>Writes the frame and returns its size.</summary>
     public int Write(Span<byte> destination, ReadOnlySpan<byte> batch)
     {
         ProtoWriter writer = new(destination[GrpcFrame.PrefixBytes..]);

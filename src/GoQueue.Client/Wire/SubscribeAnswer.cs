@@ -1,7 +1,7 @@
 namespace GoQueue.Client.Wire;
 
 /// <summary>
-/// The fields of <c>goqueue.v1.SubscribeResponse</c>, with the record batches as a place in the received buffer: batches 1, next_offset 3,
+/// The fields of <c>goqueue.v1.SubscribeResponse</c>, with the record batches as a range of the receive buffer: batches 1, next_offset 3,
 /// high_watermark 4, log_start_offset 5.
 /// </summary>
 internal readonly record struct SubscribeAnswer(int BatchesStart, int BatchesLength, long NextOffset, long HighWatermark, long LogStartOffset)

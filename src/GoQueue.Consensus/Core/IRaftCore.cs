@@ -3,8 +3,8 @@ using GoQueue.Core;
 namespace GoQueue.Consensus.Core;
 
 /// <summary>
-/// The protocol as the loop of <see cref="RaftMetadataLog"/> sees it: what it knows, and a step that turns an input into effects. <see cref="RaftCore"/> is a pure
-/// function; an <see cref="IRaftEngine"/> has threads of its own. Every member is used by the loop only.
+/// The Raft protocol as used by the loop of <see cref="RaftMetadataLog"/>: its state, and a step function that turns an input into effects.
+/// <see cref="RaftCore"/> is a pure state machine; an <see cref="IRaftEngine"/> has its own threads. Only the loop uses these members.
 /// </summary>
 internal interface IRaftCore
 {
@@ -14,60 +14,64 @@ internal interface IRaftCore
 
     HardState HardState { get; }
 
-    /// <summary>Null while none is known.</summary>
+    /// <summary>The current leader; null if unknown.</summary>
     MemberId? Leader { get; }
 
     RaftLog Log { get; }
 
-    /// <summary>Everything up to it is decided.</summary>
+    /// <summary>The commit index.</summary>
     long Commit { get; }
 
-    /// <summary>Everything up to it is on this member's device.</summary>
+    /// <summary>The highest index that is flushed on this member.</summary>
     long Durable { get; }
 
-    /// <summary>The newest of this member's own state.</summary>
+    /// <summary>This member's latest snapshot.</summary>
     RaftSnapshot? Snapshot { get; }
 
-    /// <summary>The newest in the log, decided or not.</summary>
+    /// <summary>The latest configuration in the log, committed or not.</summary>
     RaftConfiguration Configuration { get; }
 
     bool HasDecidedInTerm { get; }
 
-    /// <summary>No other member leads before this time, as far as the protocol can promise it.</summary>
+    /// <summary>The end of the leader lease. As far as the protocol can guarantee, no other member leads before this time.</summary>
     TimeSpan LeaseUntil { get; }
 
-    /// <summary>The leader hands over to this member; null when it does not.</summary>
+    /// <summary>The target of the leadership transfer in progress; null if there is none.</summary>
     MemberId? TransferTarget { get; }
 
-    /// <summary>Why no proposal is taken now; null when they are.</summary>
+    /// <summary>The error with which proposals are currently rejected; null if they are accepted.</summary>
     Error? RefusesProposals { get; }
 
-    /// <summary>In force at <paramref name="index"/>, which is not below the base of the log.</summary>
+    /// <summary>Returns the configuration in effect at <paramref name="index"/>, which must not be below the log's base index.</summary>
     RaftConfiguration ConfigurationAt(long index);
 
-    /// <summary>What the leader knows of a member; null on other members, for itself, and for strangers.</summary>
+    /// <summary>
+    /// Returns a member's replication progress. Null if this node is not the leader, or if the id is its own or not a member's.
+    /// </summary>
     MemberProgress? ProgressOf(MemberId id);
 
-    /// <summary>Close enough behind to vote without holding anybody up, and alive.</summary>
+    /// <summary>Returns true if the member is alive and its lag is small enough for it to vote without delaying commits.</summary>
     bool IsCaughtUp(MemberProgress peer);
 
-    /// <summary>Null when the change can be made now.</summary>
+    /// <summary>Returns null if the membership change is allowed now, or else the error.</summary>
     Error? Check(MembershipChange change);
 
-    /// <summary>Takes one step. Effects are added behind those that are there.</summary>
-    /// <param name="at">The loop's monotonic clock; never falls.</param>
+    /// <summary>Processes one input and appends the resulting effects to the list.</summary>
+    /// <param name="at">The time on the loop's monotonic clock.</param>
     void Step(RaftInput input, TimeSpan at, List<RaftEffect> into);
 }
 
-/// <summary>A protocol with threads of its own, which asks the loop for steps (<see cref="RaftInput.TimerFired"/>) when it has something to say.</summary>
+/// <summary>
+/// A Raft implementation with its own threads. It requests a step (<see cref="RaftInput.TimerFired"/>) when it has work for the loop.
+/// </summary>
 internal interface IRaftEngine : IRaftCore
 {
-    /// <summary>After the first step, once the loop runs: may talk to others from now on.</summary>
+    /// <summary>Allows the engine to contact other members. Called after the first step, once the loop is running.</summary>
     void Begin();
 
-    /// <summary>The loop takes no further step. Whatever still waits for one fails. May come more than once.</summary>
+    /// <summary>Signals that the loop has stopped, and fails all work that is waiting for a step. May be called more than once.</summary>
     void End();
 
-    /// <summary>Its threads and connections are gone when this completes; after <see cref="End"/>.</summary>
+    /// <summary>Stops the engine's threads and closes its connections. Call after <see cref="End"/>.</summary>
     ValueTask StopAsync();
 }

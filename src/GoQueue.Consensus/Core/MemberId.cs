@@ -3,7 +3,10 @@ using GoQueue.Metadata.Quorum;
 
 namespace GoQueue.Consensus.Core;
 
-/// <summary>Who votes: a node with one disk. The same node with a wiped disk is somebody else, and nothing of it counts for the one before.</summary>
+/// <summary>
+/// Identifies a quorum member by node and disk incarnation. The same node with a wiped disk is a different member, whose votes and entries
+/// never count for the previous one.
+/// </summary>
 internal readonly record struct MemberId(NodeId Node, Guid Incarnation) : IComparable<MemberId>
 {
     public static MemberId Of(QuorumMember member) => new(member.Node, member.Incarnation);

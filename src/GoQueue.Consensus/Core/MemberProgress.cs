@@ -4,22 +4,22 @@ namespace GoQueue.Consensus.Core;
 
 internal enum ProgressState : byte
 {
-    /// <summary>Where the logs agree is not known: one message at a time.</summary>
+    /// <summary>The match point is unknown, so the leader sends one message at a time.</summary>
     Probe = 0,
 
-    /// <summary>Messages are sent ahead of the answers.</summary>
+    /// <summary>The leader pipelines messages without waiting for responses.</summary>
     Replicate = 1,
 
-    /// <summary>It is so far behind that it gets a snapshot.</summary>
+    /// <summary>The member lags so far that the leader sends it a snapshot.</summary>
     Snapshot = 2,
 }
 
 /// <summary>
-/// What the leader knows of one member.
+/// The leader's view of one member's replication progress.
 /// <code>
 /// Probe     --accepted--------------------------> Replicate
-/// Replicate --rejected, or nothing comes back---> Probe
-/// Probe, Replicate --needs entries that are gone-> Snapshot --complete--> Probe
+/// Replicate --rejected, or no response----------> Probe
+/// Probe, Replicate --needs compacted entries----> Snapshot --complete--> Probe
 /// </code>
 /// </summary>
 internal sealed class MemberProgress(QuorumMember member, bool isVoter)
@@ -32,18 +32,18 @@ internal sealed class MemberProgress(QuorumMember member, bool isVoter)
 
     public bool IsVoter { get; set; } = isVoter;
 
-    /// <summary>False when the member lost its vote: what it holds counts for nothing.</summary>
+    /// <summary>False if the member has lost its right to vote. Its entries then do not count towards a commit.</summary>
     public bool IsCounted { get; set; } = true;
 
     public ProgressState State { get; private set; }
 
-    /// <summary>Durable there and equal to the leader's log up to this.</summary>
+    /// <summary>The highest index that is durable on the member and matches the leader's log.</summary>
     public long Match { get; set; }
 
     /// <summary>The next entry to send.</summary>
     public long Next { get; set; } = 1;
 
-    /// <summary>The commit index it was told.</summary>
+    /// <summary>The commit index last sent to the member.</summary>
     public long SentCommit { get; set; }
 
     public bool IsProbeSent { get; set; }
@@ -52,15 +52,15 @@ internal sealed class MemberProgress(QuorumMember member, bool isVoter)
 
     public int InflightCount => inflight.Count;
 
-    /// <summary>The last round of questions it answered.</summary>
+    /// <summary>The last heartbeat round that the member acknowledged.</summary>
     public long AnsweredRound { get; set; }
 
     public TimeSpan LastContact { get; set; }
 
-    /// <summary>When something was last acknowledged, or first sent after nothing was.</summary>
+    /// <summary>The time of the last acknowledgement, or of the first send after an idle period.</summary>
     public TimeSpan LastMovement { get; set; }
 
-    /// <summary>Being sent; held until the transfer ends, whatever newer ones there are.</summary>
+    /// <summary>The snapshot being sent. It is retained until the transfer ends, even if a newer one exists.</summary>
     public RaftSnapshot? Snapshot { get; private set; }
 
     public long SnapshotPosition { get; set; }
@@ -96,7 +96,7 @@ internal sealed class MemberProgress(QuorumMember member, bool isVoter)
         InflightBytes += bytes;
     }
 
-    /// <summary>What was sent up to the index has arrived.</summary>
+    /// <summary>Removes the in-flight messages up to the acknowledged index.</summary>
     public void Acknowledged(long upTo)
     {
         while (inflight.TryPeek(out (long LastIndex, int Bytes) oldest) && oldest.LastIndex <= upTo)

@@ -3,7 +3,9 @@ using GoQueue.Metadata.Quorum;
 
 namespace GoQueue.Consensus.Core;
 
-/// <summary>One step of membership. Steps touch one member, so that the majorities before and after overlap (thesis section 4.1).</summary>
+/// <summary>
+/// A change to one member of the quorum. Changing one at a time makes the old and new majorities overlap (Raft thesis, section 4.1).
+/// </summary>
 internal abstract record MembershipChange
 {
     private MembershipChange()

@@ -6,7 +6,7 @@ using GoQueue.Metadata.Quorum;
 
 namespace GoQueue.Consensus.Core;
 
-/// <summary>Who belongs to the quorum, from one entry of the log on. Immutable, members by node id.</summary>
+/// <summary>The quorum membership as of one log entry. Immutable; members are sorted by node id.</summary>
 internal sealed class RaftConfiguration
 {
     public RaftConfiguration(IEnumerable<QuorumMember> voters, IEnumerable<QuorumMember> learners)
@@ -22,7 +22,7 @@ internal sealed class RaftConfiguration
 
     public IReadOnlyList<QuorumMember> Members { get; }
 
-    /// <summary>Voters that decide together.</summary>
+    /// <summary>The number of voters that form a majority.</summary>
     public int Majority => (Voters.Count / 2) + 1;
 
     public static RaftConfiguration Of(Genesis genesis) => new(genesis.Voters, genesis.Learners);
@@ -31,13 +31,13 @@ internal sealed class RaftConfiguration
 
     public bool IsMember(MemberId id) => Members.Any(member => MemberId.Of(member) == id);
 
-    /// <summary>The member under that node id, whatever its incarnation.</summary>
+    /// <summary>Returns the member with the given node id, regardless of incarnation.</summary>
     public QuorumMember? Find(NodeId node) => Members.FirstOrDefault(member => member.Node == node);
 
-    /// <summary>True when it alone decides.</summary>
+    /// <summary>Returns true if the member is the only voter.</summary>
     public bool IsSoleVoter(MemberId id) => Voters.Count == 1 && IsVoter(id);
 
-    /// <summary>The configuration after a change, or why there is none. A change that changes nothing gives this very object.</summary>
+    /// <summary>Returns the configuration after the change, or an error. Returns this instance if the change has no effect.</summary>
     public Result<RaftConfiguration> With(MembershipChange change) => change switch
     {
         MembershipChange.AddLearner add => WithLearner(add.Member),
@@ -59,7 +59,7 @@ internal sealed class RaftConfiguration
         return bytes.WrittenSpan.ToArray();
     }
 
-    /// <summary>Null when the bytes are none.</summary>
+    /// <summary>Parses a configuration. Returns null if it is malformed.</summary>
     public static RaftConfiguration? TryRead(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);
@@ -67,7 +67,7 @@ internal sealed class RaftConfiguration
         return from.IsAtEnd ? read : null;
     }
 
-    /// <summary>Null, and the reader broken, when the next bytes are none.</summary>
+    /// <summary>Reads a configuration. If it is malformed, marks the reader as broken and returns null.</summary>
     public static RaftConfiguration? TryRead(ref FieldReader from)
     {
         IReadOnlyList<QuorumMember> voters = from.ReadMembers(Genesis.MaxVoters);
@@ -111,7 +111,7 @@ internal sealed class RaftConfiguration
             : Refused($"node {added.Node} is a member with a different data directory; remove it first, then add it again");
     }
 
-    /// <summary>The same disk under a new address; it keeps its role.</summary>
+    /// <summary>Returns the configuration with a new address for a member, which keeps its incarnation and role.</summary>
     private RaftConfiguration Readdressed(QuorumMember moved) => new(
         Voters.Select(member => member.Node == moved.Node ? moved : member),
         Learners.Select(member => member.Node == moved.Node ? moved : member));

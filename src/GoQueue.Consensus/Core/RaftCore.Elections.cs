@@ -2,23 +2,27 @@ using GoQueue.Metadata.Quorum;
 
 namespace GoQueue.Consensus.Core;
 
-/// <content>Who leads: pre-votes, votes, evidence (paper section 5.2, thesis sections 3.10 and 9.6).</content>
+/// <content>Leader election: pre-votes, votes and detection of a lost leader (Raft paper, section 5.2; thesis, sections 3.10 and
+/// 9.6).</content>
 internal sealed partial class RaftCore
 {
-    /// <summary>Pre-votes in quick succession after a broken connection; then elections wait for silence again.</summary>
+    /// <summary>
+    /// The number of fast pre-vote attempts after the connection to the leader breaks. The normal election timeout applies afterwards.
+    /// </summary>
     private const int MaxQuickTries = 10;
 
-    private readonly Dictionary<MemberId, bool> votes = []; // only counted, never walked
+    private readonly Dictionary<MemberId, bool> votes = []; // Only counted, never enumerated.
     private TimeSpan electionDeadline;
     private TimeSpan lastLeaderContact = TimeSpan.MinValue;
 
-    /// <summary>The leader to which the connection broke, in the term in which it led.</summary>
+    /// <summary>The leader whose connection broke, and its term.</summary>
     private (MemberId Leader, long Term)? lostLeader;
     private int quickTries;
 
     /// <summary>
-    /// True when this member may begin an election: it is a voter, or was one before a change that is not known to be decided. Without the second its
-    /// log could be the only one that the others may vote for, and nobody would lead again (thesis section 4.2.2).
+    /// True if this member may start an election: it is a voter, or was one before a change that is not known to be committed. In the
+    /// second case it may have the only log that the others can vote for, so excluding it could prevent any election (Raft thesis, section
+    /// 4.2.2).
     /// </summary>
     private bool MayCampaign => mayVote && installing is null
         && (Configuration.IsVoter(Self) || (configurations[^1].Index > Commit && ConfigurationAt(Commit).IsVoter(Self)));
@@ -63,7 +67,9 @@ internal sealed partial class RaftCore
         AskVoters(new RaftMessage.PreVote(Term + 1, Log.LastIndex, Log.LastTerm));
     }
 
-    /// <summary>With evidence that the leader is gone the next try comes soon, for a while.</summary>
+    /// <summary>
+    /// Returns true, for a limited number of attempts, if the election should be retried early because the leader's connection broke.
+    /// </summary>
     private bool IsQuick() => HasEvidence && quickTries++ < MaxQuickTries;
 
     private void StartElection(bool isTransfer)
@@ -74,7 +80,7 @@ internal sealed partial class RaftCore
         hard = new HardState(Term + 1, Self);
         if (lostLeader is { } lost)
         {
-            lostLeader = lost with { Term = Term }; // the evidence stays good while nobody leads
+            lostLeader = lost with { Term = Term }; // The leader counts as lost until a new one is elected.
         }
 
         votes.Clear();
@@ -140,7 +146,7 @@ internal sealed partial class RaftCore
 
         if (!mayVote || (ask.Term > Term && !ask.IsTransfer && HearsLeader))
         {
-            return; // a member that was removed, or cut off on one side, does not disturb (paper section 6)
+            return; // A removed or partly partitioned member must not disrupt the leader (Raft paper, section 6).
         }
 
         if (ask.Term > Term)
@@ -173,17 +179,17 @@ internal sealed partial class RaftCore
         }
         else if (CountVotes(false) >= Configuration.Majority)
         {
-            Role = RaftRole.Follower; // lost; the deadline stands
+            Role = RaftRole.Follower; // Election lost; keep the current deadline.
         }
     }
 
     private int CountVotes(bool granted) =>
         Configuration.Voters.Count(voter => votes.TryGetValue(MemberId.Of(voter), out bool vote) && vote == granted);
 
-    /// <summary>Paper section 5.4.1: the last term decides, then the length.</summary>
+    /// <summary>Compares a candidate's log with this one by last term, then by length (Raft paper, section 5.4.1).</summary>
     private bool IsUpToDate(long lastIndex, long lastTerm) => lastTerm > Log.LastTerm || (lastTerm == Log.LastTerm && lastIndex >= Log.LastIndex);
 
-    /// <summary>A leader is known, was heard within the shortest election timeout, and nothing says that it went away since.</summary>
+    /// <summary>True if a known leader made contact within the minimum election timeout and its connection has not broken since.</summary>
     private bool HearsLeader =>
         Role == RaftRole.Leader || (Leader is not null && !HasEvidence && now - lastLeaderContact < options.ElectionTimeoutMin);
 
@@ -208,7 +214,7 @@ internal sealed partial class RaftCore
         }
     }
 
-    /// <summary>Heard of the leader of this term: it is alive.</summary>
+    /// <summary>Records a message from the current term's leader and resets the election timer.</summary>
     private void HeardLeader(MemberId from)
     {
         if (Leader != from || Role != RaftRole.Follower)

@@ -2,20 +2,20 @@ using GoQueue.Core;
 
 namespace GoQueue.Consensus.Core;
 
-/// <content>Following a leader: entries, heartbeats (paper section 5.3).</content>
+/// <content>The follower role: handling entries and heartbeats (Raft paper, section 5.3).</content>
 internal sealed partial class RaftCore
 {
-    /// <summary>Known to agree with the log of the leader followed now.</summary>
+    /// <summary>The highest index known to match the current leader's log.</summary>
     private long verified;
 
-    /// <summary>Told to the leader already.</summary>
+    /// <summary>The highest index acknowledged to the leader.</summary>
     private long acknowledged;
 
     private void OnAppend(MemberId from, RaftMessage.Append append)
     {
         if (append.Term < Term)
         {
-            Send(from, new RaftMessage.AppendAccepted(Term, 0, mayVote)); // tells a leader of the past about the term
+            Send(from, new RaftMessage.AppendAccepted(Term, 0, mayVote)); // Informs a stale leader of the current term.
             return;
         }
 
@@ -33,7 +33,7 @@ internal sealed partial class RaftCore
 
         if (append.PreviousIndex < Log.BaseIndex)
         {
-            // Compacted here, so decided: the leader learns where to go on.
+            // These entries are compacted and therefore committed. Report where the leader should continue.
             verified = Math.Max(verified, Log.BaseIndex);
             Send(from, new RaftMessage.AppendAccepted(Term, Math.Min(verified, Durable), mayVote));
             return;
@@ -49,7 +49,7 @@ internal sealed partial class RaftCore
         TakeEntries(append.Entries);
         verified = Math.Max(verified, append.PreviousIndex + append.Entries.Count);
 
-        // Never beyond what this very message vouched for (paper, figure 2, rule 5 of AppendEntries).
+        // Commit no further than this message has verified (Raft paper, figure 2, rule 5 of AppendEntries).
         RaiseCommit(Math.Min(append.Commit, append.PreviousIndex + append.Entries.Count));
         if (verified <= Durable || Has(RaftFaults.CountBeforeFlush))
         {
@@ -58,7 +58,7 @@ internal sealed partial class RaftCore
         }
     }
 
-    /// <summary>The parts of a message fit each other; one that does not is not from a member that keeps the rules.</summary>
+    /// <summary>Returns true if the message is internally consistent, as every message from a correct member is.</summary>
     private static bool IsSound(RaftMessage.Append append)
     {
         long index = append.PreviousIndex;
@@ -116,7 +116,7 @@ internal sealed partial class RaftCore
         effects.Add(new RaftEffect.TruncateLog(from));
     }
 
-    /// <summary>One answer for all that became durable together.</summary>
+    /// <summary>Sends one acknowledgement for all entries that were flushed together.</summary>
     private void AcknowledgeDurable()
     {
         long match = Math.Min(verified, Durable);
@@ -137,7 +137,8 @@ internal sealed partial class RaftCore
 
         Invariant.Check(Role != RaftRole.Leader, "a term has one leader");
         HeardLeader(from);
-        // The leader names no more than this member acknowledged to it; less when a disk lost something since.
+        // The leader's commit index is capped at what this member acknowledged. The local log can still be shorter if the disk has since
+        // lost data.
         if (installing is null)
         {
             RaiseCommit(Math.Min(heartbeat.Commit, Log.LastIndex));
@@ -155,8 +156,8 @@ internal sealed partial class RaftCore
 
         Invariant.Check(from > Durable, "what is durable did not fail", Durable + 1, from);
 
-        // The leader had said how far they are decided. That stays true, but this member acts on what it has: else it would take a snapshot up to there for one that
-        // it needs no more, and its leader would send it for ever.
+        // The failed entries remain committed, but the local commit index must not exceed the local log. Otherwise this member would ignore
+        // a snapshot up to that index as unnecessary, and the leader would resend it forever.
         Commit = Math.Min(Commit, from - 1);
         Log.TruncateFrom(from);
         ForgetConfigurationsFrom(from);

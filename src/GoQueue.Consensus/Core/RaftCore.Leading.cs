@@ -4,38 +4,43 @@ using GoQueue.Metadata.Quorum;
 
 namespace GoQueue.Consensus.Core;
 
-/// <content>Leading: proposals, replication, the commit rule (paper sections 5.3, 5.4).</content>
+/// <content>The leader role: proposals, replication and the commit rule (Raft paper, sections 5.3 and 5.4).</content>
 internal sealed partial class RaftCore
 {
-    /// <summary>Of the members but this one, by node id. Kept over changes of membership.</summary>
+    /// <summary>The progress of all other members, sorted by node id. Preserved across membership changes.</summary>
     private readonly List<MemberProgress> peers = [];
     private TimeSpan heartbeatDue;
     private long termStart;
 
-    /// <summary>Heartbeats without any acknowledgement after which what is on its way counts as lost.</summary>
+    /// <summary>The time without an acknowledgement after which in-flight entries are considered lost.</summary>
     private TimeSpan ResendAfter => options.HeartbeatInterval * 4;
 
-    /// <summary>The members by which entries are decided: the newest, from the moment that they are in the log (paper section 6).</summary>
+    /// <summary>The configuration used to commit entries: the latest one, as soon as it is in the log (Raft paper, section 6).</summary>
     private RaftConfiguration Counting => Has(RaftFaults.CountByDecidedMembers) ? ConfigurationAt(Commit) : Configuration;
 
     private TimeSpan LeaderDeadline =>
-        peers.Count == 0 ? heartbeatDue + options.ElectionTimeoutMax // nobody waits for a heartbeat, and waking up is most of what an idle node does
+        // No peer needs heartbeats, and wake-ups are most of an idle node's work.
+        peers.Count == 0 ? heartbeatDue + options.ElectionTimeoutMax
         : transfer is { } handOver && handOver.Until < heartbeatDue ? handOver.Until
         : heartbeatDue;
 
-    /// <summary>The leader decided something in its term: it knows all that was decided before (paper section 8).</summary>
+    /// <summary>
+    /// True if the leader has committed an entry in its term and therefore knows all earlier commits (Raft paper, section 8).
+    /// </summary>
     public bool HasDecidedInTerm => Role == RaftRole.Leader && (Commit >= termStart || Configuration.IsSoleVoter(Self));
 
-    /// <summary>Why no proposal is taken now; null when they are.</summary>
+    /// <summary>The error with which proposals are currently rejected; null if they are accepted.</summary>
     public Error? RefusesProposals => Role != RaftRole.Leader
         ? new Error(ErrorCode.NotController, $"node {Self} is not the leader of the metadata quorum")
         : transfer is not null ? new Error(ErrorCode.MetadataUnavailable,
             "a leadership transfer of the metadata quorum is in progress; retry") : null;
 
-    /// <summary>What the leader knows of a member; null on other members, for itself, and for strangers.</summary>
+    /// <summary>
+    /// Returns a member's replication progress. Null if this node is not the leader, or if the id is its own or not a member's.
+    /// </summary>
     public MemberProgress? ProgressOf(MemberId id) => Role == RaftRole.Leader ? peers.Find(peer => peer.Id == id) : null;
 
-    /// <summary>Close enough behind to vote without holding anybody up, and alive.</summary>
+    /// <summary>Returns true if the member is alive and its lag is small enough for it to vote without delaying commits.</summary>
     public bool IsCaughtUp(MemberProgress peer) =>
         peer.IsCounted && peer.Match + options.PromoteLagEntries >= Log.LastIndex && now - peer.LastContact < options.ElectionTimeoutMax;
 
@@ -63,7 +68,7 @@ internal sealed partial class RaftCore
         RefuseReads();
     }
 
-    /// <summary>One progress per member of the newest configuration, this one excepted.</summary>
+    /// <summary>Keeps one progress entry for each other member of the latest configuration.</summary>
     private void AlignPeers()
     {
         foreach (QuorumMember member in Counting.Members)
@@ -94,7 +99,7 @@ internal sealed partial class RaftCore
     {
         if (transfer is { } handOver && now >= handOver.Until)
         {
-            transfer = null; // the target did not take over in time; this leader goes on
+            transfer = null; // The transfer timed out; this node remains the leader.
         }
 
         if (now < heartbeatDue)
@@ -104,7 +109,7 @@ internal sealed partial class RaftCore
 
         if (!HearsMajority())
         {
-            BecomeFollower(Term, null); // thesis section 6.2: else clients would wait for a leader that decides nothing
+            BecomeFollower(Term, null); // Otherwise clients would wait on a leader that cannot commit (Raft thesis, section 6.2).
             return;
         }
 
@@ -155,7 +160,7 @@ internal sealed partial class RaftCore
         }
     }
 
-    /// <summary>As much as the bounds of the member allow.</summary>
+    /// <summary>Sends as many entries as the member's in-flight limits allow.</summary>
     private void SendEntries(MemberProgress peer)
     {
         while (true)
@@ -219,7 +224,7 @@ internal sealed partial class RaftCore
         peer.IsCounted = accepted.IsCounted;
         if (accepted.Match > Log.LastIndex)
         {
-            return; // it claims what was never sent to it
+            return; // The member acknowledges entries that were never sent to it.
         }
 
         NoteMatch(peer, accepted.Match);
@@ -262,14 +267,14 @@ internal sealed partial class RaftCore
             return;
         }
 
-        // Both sides skip whole terms: the member named the last entry that could agree with ours, and of ours only those count whose term is
-        // not above that entry's (paper section 5.3, the optimization).
+        // Both sides skip whole terms. The hint is the member's last entry that could match, and only leader entries whose term is not
+        // above the hint's term can match (the optimization in section 5.3 of the Raft paper).
         long agree = Log.FindConflict(Math.Min(rejected.HintIndex, rejected.PreviousIndex - 1), rejected.HintTerm);
         peer.BecomeProbe(Math.Max(agree, peer.Match) + 1);
         SendEntries(peer);
     }
 
-    /// <summary>False for a message of the past or of a stranger; else the member counts as heard.</summary>
+    /// <summary>Records contact with a member. Returns false if the message is from an earlier term or from a non-member.</summary>
     private bool TryHear(MemberId from, long term, [NotNullWhen(true)] out MemberProgress? peer)
     {
         peer = Role == RaftRole.Leader && term == Term ? peers.Find(known => known.Id == from) : null;
@@ -281,7 +286,7 @@ internal sealed partial class RaftCore
         return peer is not null;
     }
 
-    /// <summary>What the member was sent may be lost: the messages between members are allowed to get lost.</summary>
+    /// <summary>Resends unacknowledged data, because the transport may drop messages.</summary>
     private void ResendLost(MemberProgress peer)
     {
         switch (peer.State)
@@ -302,8 +307,8 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>
-    /// The highest index that a majority of all voters has on its devices; decided when it is of this term, and with it all before (paper section
-    /// 5.4.2). A sole voter needs no such care: nobody else can ever have decided otherwise.
+    /// Commits up to the highest index that a majority of voters has flushed, if that entry is from the current term (Raft paper, section
+    /// 5.4.2). A sole voter skips the term check, because no other member can have committed different entries.
     /// </summary>
     private void AdvanceCommit()
     {
@@ -346,15 +351,15 @@ internal sealed partial class RaftCore
 
         foreach (MemberProgress peer in peers)
         {
-            SendEntries(peer); // with the commit index, also when there is no entry: followers answer their callers by it
+            SendEntries(peer); // Sends the commit index even without entries; followers need it to respond to their callers.
         }
 
         StepDownWhenRemoved();
     }
 
     /// <summary>
-    /// Nothing of the failed entries was sent. A leader that cannot write leaves the lead to others; a sole voter stays, and takes proposals again
-    /// when there is room.
+    /// Handles a failed write on the leader. None of the failed entries were sent. The leader steps down, unless it is the sole voter,
+    /// which accepts proposals again when disk space is available.
     /// </summary>
     private void OnLeaderAppendFailed(long from)
     {

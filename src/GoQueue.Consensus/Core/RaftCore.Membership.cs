@@ -3,17 +3,18 @@ using GoQueue.Metadata.Quorum;
 
 namespace GoQueue.Consensus.Core;
 
-/// <content>Changing who belongs, and handing over the lead (paper section 6, thesis sections 3.10, 4.1, 4.2).</content>
+/// <content>Membership changes and leadership transfer (Raft paper, section 6; thesis, sections 3.10, 4.1 and 4.2).</content>
 internal sealed partial class RaftCore
 {
     private Transferring? transfer;
 
-    /// <summary>The leader hands over to this member; null when it does not.</summary>
+    /// <summary>The target of the leadership transfer in progress; null if there is none.</summary>
     public MemberId? TransferTarget => transfer?.Target;
 
     /// <summary>
-    /// Null when the change can be made now. One at a time, and none before the leader decided something in its term: the change of a leader before
-    /// could still be under way, and two changes together can make two majorities that do not meet (thesis section 4.1 and the erratum of July 2015).
+    /// Returns null if the membership change is allowed now, or else the error. Changes run one at a time, and only after the leader has
+    /// committed an entry in its term. Until then a previous leader's change may still be pending, and two concurrent changes can produce
+    /// disjoint majorities (Raft thesis, section 4.1, and the erratum of July 2015).
     /// </summary>
     public Error? Check(MembershipChange change)
     {
@@ -56,7 +57,7 @@ internal sealed partial class RaftCore
     {
         if (Check(change) is not null)
         {
-            return; // the host asked at an earlier time, and a peer that was caught up has been silent for too long since
+            return; // A peer that was caught up when the host checked has since been unresponsive for too long.
         }
 
         RaftConfiguration changed = Configuration.With(change).Value;
@@ -70,7 +71,7 @@ internal sealed partial class RaftCore
         AppendOwn(entry);
         foreach (MemberProgress gone in removed)
         {
-            SendEntries(gone); // its last message tells it that it was removed, if it arrives
+            SendEntries(gone); // Best effort: this last message informs the member of its removal.
         }
 
         AlignPeers();
@@ -80,7 +81,7 @@ internal sealed partial class RaftCore
         }
     }
 
-    /// <summary>A leader that is no voter any more leads until that is decided, and then leaves the lead to the member that is farthest.</summary>
+    /// <summary>Steps down once the leader's own removal is committed, and transfers leadership to the most up-to-date voter.</summary>
     private void StepDownWhenRemoved()
     {
         if (Role != RaftRole.Leader || Configuration.IsVoter(Self) || configurations[^1].Index > Commit)
@@ -114,7 +115,10 @@ internal sealed partial class RaftCore
         SendEntries(heir);
     }
 
-    /// <summary>The target has all there is: it may begin an election at once. From here on there is no lease, for it may win before one runs out.</summary>
+    /// <summary>
+    /// Asks the transfer target to start an election once it has the whole log. This invalidates the lease, because the target may win
+    /// before the lease expires.
+    /// </summary>
     private void HandOverWhenReady(MemberProgress peer)
     {
         if (transfer is { IsSent: false } handOver && handOver.Target == peer.Id && peer.Match == Log.LastIndex)

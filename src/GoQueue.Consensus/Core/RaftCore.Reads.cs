@@ -1,9 +1,11 @@
 namespace GoQueue.Consensus.Core;
 
-/// <content>Questions whether this member still leads: heartbeats, reads that cannot be stale, the lease (thesis sections 6.4 and 6.4.1).</content>
+/// <content>Leadership confirmation: heartbeats, linearizable reads and the lease (Raft thesis, sections 6.4 and 6.4.1).</content>
 internal sealed partial class RaftCore
 {
-    /// <summary>Rounds that may be unanswered; older ones are forgotten, which only costs their lease.</summary>
+    /// <summary>
+    /// The maximum number of unacknowledged heartbeat rounds. Older rounds are dropped, which only forfeits their lease extension.
+    /// </summary>
     private const int MaxOpenRounds = 1024;
 
     private readonly Queue<(long Round, TimeSpan SentAt)> openRounds = new();
@@ -12,16 +14,16 @@ internal sealed partial class RaftCore
     private long confirmedRound;
     private TimeSpan leaseUntil = TimeSpan.MinValue;
 
-    /// <summary>Another member was told to begin an election, and may do so at any time later in this term.</summary>
+    /// <summary>True once another member has been asked to start an election, which it may do at any later time in this term.</summary>
     private bool isLeaseVoid;
 
     /// <summary>
-    /// No other member leads before this time, unless a connection broke (<see cref="RaftOptions.LeaseReads"/>): a majority answered a question of that
-    /// much earlier. For a sole voter it never ends.
+    /// The end of the leader lease, measured from the last heartbeat that a majority acknowledged. No other member leads before this time,
+    /// unless a connection broke (see <see cref="RaftOptions.LeaseReads"/>). A sole voter's lease never expires.
     /// </summary>
     public TimeSpan LeaseUntil => Role != RaftRole.Leader ? TimeSpan.MinValue : Configuration.IsSoleVoter(Self) ? TimeSpan.MaxValue : leaseUntil;
 
-    /// <summary>Sends a heartbeat to everybody and begins a round of answers.</summary>
+    /// <summary>Starts a new heartbeat round with all members.</summary>
     private void Ask()
     {
         round++;
@@ -50,7 +52,7 @@ internal sealed partial class RaftCore
         peer.IsCounted = answer.IsCounted;
         if (answer.Round > round)
         {
-            return; // never asked
+            return; // This round was never sent.
         }
 
         peer.AnsweredRound = Math.Max(peer.AnsweredRound, answer.Round);
@@ -58,7 +60,7 @@ internal sealed partial class RaftCore
         ResendLost(peer);
     }
 
-    /// <summary>The newest round that a majority of all voters answered.</summary>
+    /// <summary>Confirms the latest round that a majority of voters has acknowledged.</summary>
     private void ConfirmRounds()
     {
         Span<long> answered = stackalloc long[Genesis.MaxVoters];
@@ -106,7 +108,7 @@ internal sealed partial class RaftCore
             return;
         }
 
-        // The time is this step's own: after a pause it shows that the lease ran out, whatever was believed before.
+        // Use this step's time, so that a lease that expired during a process pause is detected.
         bool isLeased = options.LeaseReads && now < LeaseUntil;
         bool isBelieved = Has(RaftFaults.SkipReadIndexCheckAfterPause) && confirmedRound > 0;
         long needed = isLeased || isBelieved ? 0 : round + 1;
@@ -124,8 +126,8 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>
-    /// A read goes at the commit index of now, once a majority answered a question asked after the read came, and once the leader decided
-    /// something in its term, because before that its commit index may be behind.
+    /// Releases reads at the current commit index once a majority has acknowledged a heartbeat sent after the read arrived. The leader must
+    /// also have committed an entry in its term; until then its commit index may be stale.
     /// </summary>
     private void ServeReads()
     {

@@ -2,20 +2,20 @@ using GoQueue.Core;
 
 namespace GoQueue.Consensus.Core;
 
-/// <content>Snapshots: taken here, sent to members that are too far behind, received (paper section 7).</content>
+/// <content>Taking snapshots, sending them to lagging members and receiving them (Raft paper, section 7).</content>
 internal sealed partial class RaftCore
 {
-    /// <summary>A snapshot on its way here, piece by piece. Nothing of it counts before all of it is verified.</summary>
+    /// <summary>The snapshot being received in chunks. It is used only when it is complete and verified.</summary>
     private Assembly? assembling;
 
-    /// <summary>Complete and being made durable.</summary>
+    /// <summary>A complete snapshot that is being written to disk.</summary>
     private RaftSnapshot? installing;
 
     private void OnSnapshotTaken(RaftSnapshot taken, long compactTo)
     {
         if (Snapshot is not null && taken.Index <= Snapshot.Index)
         {
-            return; // one from the leader overtook it
+            return; // Superseded by a snapshot from the leader.
         }
 
         Invariant.Check(compactTo <= taken.Index && taken.Index <= Commit, "a snapshot stands for what is decided", Commit, taken.Index);
@@ -92,7 +92,7 @@ internal sealed partial class RaftCore
 
         if (chunk.Index <= Commit || Log.TermAt(chunk.Index) == chunk.IndexTerm)
         {
-            // All of it is here already; what the snapshot stands for is decided.
+            // This member already has everything that the snapshot covers, and those entries are committed.
             verified = Math.Max(verified, chunk.Index);
             RaiseCommit(chunk.Index);
             Send(from, new RaftMessage.SnapshotAnswer(Term, chunk.Index, 0, Math.Min(chunk.Index, Durable), mayVote));
@@ -127,7 +127,7 @@ internal sealed partial class RaftCore
         RaftSnapshot? snapshot = complete.Verify();
         if (snapshot is null)
         {
-            Send(from, new RaftMessage.SnapshotAnswer(Term, complete.Index, 0, 0, mayVote)); // once more from its beginning
+            Send(from, new RaftMessage.SnapshotAnswer(Term, complete.Index, 0, 0, mayVote)); // Restarts the transfer from the beginning.
             return;
         }
 
@@ -154,10 +154,10 @@ internal sealed partial class RaftCore
         }
     }
 
-    /// <summary>There was no room for it: the leader sends it again.</summary>
+    /// <summary>Abandons the snapshot installation because the disk is full. The leader will resend the snapshot.</summary>
     private void OnSnapshotFailed() => installing = null;
 
-    /// <summary>The pieces of one snapshot, in order.</summary>
+    /// <summary>Assembles the chunks of one snapshot in order.</summary>
     private sealed class Assembly(RaftMessage.SnapshotChunk first)
     {
         private readonly long totalBytes = first.TotalBytes;
@@ -185,7 +185,7 @@ internal sealed partial class RaftCore
             return true;
         }
 
-        /// <summary>Null when the whole is not what was announced.</summary>
+        /// <summary>Returns the snapshot, or null if it does not have the announced checksum, index and term.</summary>
         public RaftSnapshot? Verify()
         {
             byte[] whole = bytes.ToArray();

@@ -3,19 +3,19 @@ using GoQueue.Core;
 namespace GoQueue.Consensus.Core;
 
 /// <summary>
-/// One member of a Raft group: a function from what happens, and when, to what is to be done. No I/O, no clock, no threads; the same inputs at the
-/// same times with the same seed give the same effects. The paper is Ongaro's and Ousterhout's, the thesis Ongaro's.
+/// The state machine of one Raft member, which maps timestamped inputs to effects. It uses no I/O, clock or threads: the same inputs, times
+/// and seed produce the same effects. Comments cite the Raft paper by Ongaro and Ousterhout and the thesis by Ongaro.
 /// </summary>
 /// <remarks>
 /// <code>
-/// Follower     --silence, or its connection to the leader broke--> PreCandidate
-/// PreCandidate --a majority would vote for it-------------------> Candidate   (the term rises)
-/// Candidate    --a majority voted-------------------------------> Leader
-/// Leader       --no majority heard for long, removed, no room on its disk--> Follower
-/// any          --a higher term, or a leader of this term---------> Follower
+/// Follower     --election timeout, or leader connection lost--> PreCandidate
+/// PreCandidate --a majority grants the pre-vote---------------> Candidate   (increments the term)
+/// Candidate    --a majority grants the vote-------------------> Leader
+/// Leader       --majority unreachable, removed, or disk full--> Follower
+/// any          --a higher term, or a leader of this term------> Follower
 /// </code>
-/// What it rests on: hard state and entries count only once the shell said that they are durable; a commit needs a majority of all voters at an
-/// entry of the current term; members are named with the incarnation of their disk.
+/// Safety rests on three rules. Hard state and entries count only after the host loop reports them as durable. A commit needs a majority of
+/// all voters at an entry of the current term. Member ids include the disk incarnation.
 /// </remarks>
 internal sealed partial class RaftCore : IRaftCore
 {
@@ -30,7 +30,7 @@ internal sealed partial class RaftCore : IRaftCore
     private List<RaftEffect> effects = [];
     private long announcedApply;
 
-    /// <param name="random">Seeded by the shell; draws election timeouts only.</param>
+    /// <param name="random">Seeded by the host loop; used only for election timeouts.</param>
     public RaftCore(RaftStart start, RaftOptions options, Random random, TimeSpan now)
     {
         this.options = options;
@@ -68,28 +68,28 @@ internal sealed partial class RaftCore : IRaftCore
 
     public HardState HardState => hard;
 
-    /// <summary>Null while none is known.</summary>
+    /// <summary>The current leader; null if unknown.</summary>
     public MemberId? Leader { get; private set; }
 
     public RaftLog Log { get; }
 
-    /// <summary>Everything up to it is decided.</summary>
+    /// <summary>The commit index.</summary>
     public long Commit { get; private set; }
 
-    /// <summary>Everything up to it is on this member's device.</summary>
+    /// <summary>The highest index that is flushed on this member.</summary>
     public long Durable { get; private set; }
 
-    /// <summary>The newest of this member's own state.</summary>
+    /// <summary>This member's latest snapshot.</summary>
     public RaftSnapshot? Snapshot { get; private set; }
 
-    /// <summary>The newest in the log, decided or not (paper section 6).</summary>
+    /// <summary>The latest configuration in the log, committed or not (Raft paper, section 6).</summary>
     public RaftConfiguration Configuration => configurations[^1].Configuration;
 
-    /// <summary>In force at <paramref name="index"/>, which is not below the base of the log.</summary>
+    /// <summary>Returns the configuration in effect at <paramref name="index"/>, which must not be below the log's base index.</summary>
     public RaftConfiguration ConfigurationAt(long index) => configurations.FindLast(entry => entry.Index <= index).Configuration ?? configurations[0].Configuration;
 
-    /// <summary>Takes one step. Effects are added behind those that are there.</summary>
-    /// <param name="at">The shell's monotonic clock; never falls.</param>
+    /// <summary>Processes one input and appends the resulting effects to the list.</summary>
+    /// <param name="at">The time on the host loop's monotonic clock.</param>
     public void Step(RaftInput input, TimeSpan at, List<RaftEffect> into)
     {
         Invariant.Check(at >= now, "the clock of a member never falls", now.Ticks, at.Ticks);
@@ -140,7 +140,7 @@ internal sealed partial class RaftCore : IRaftCore
 
         if (hard != savedHard)
         {
-            // In front of whatever this step sends: nobody hears of a term or a vote that a crash could take back.
+            // Save before this step's messages are sent, so that no peer sees a term or vote that a crash could undo.
             into.Insert(first, new RaftEffect.SaveHardState(hard, !Has(RaftFaults.VoteWithoutFlushing)));
             savedHard = hard;
         }
@@ -179,11 +179,11 @@ internal sealed partial class RaftCore : IRaftCore
     {
         if (from.Node == Self.Node)
         {
-            return; // nobody else is this node: an echo, or two nodes with one id
+            return; // The sender claims this node's id: an echo or a duplicate node id.
         }
 
-        // A sender under another incarnation than this member's configuration names is heard all the same: it may be the configuration that is old. What
-        // it answers counts for nobody, because votes, matches and rounds are counted by member id, incarnation included.
+        // Accept a sender whose incarnation differs from the local configuration, because the configuration may be stale. Its responses do
+        // not count towards a majority: votes, matches and rounds are tracked by member id, which includes the incarnation.
         switch (message)
         {
             case RaftMessage.PreVote ask:
@@ -237,7 +237,7 @@ internal sealed partial class RaftCore : IRaftCore
         }
     }
 
-    /// <summary>Takes over a configuration as soon as it is in the log (paper section 6).</summary>
+    /// <summary>Adopts a configuration as soon as it is in the log (Raft paper, section 6).</summary>
     private void NoteConfiguration(in RaftEntry entry)
     {
         if (entry.Kind == RaftEntryKind.Configuration)
@@ -254,7 +254,7 @@ internal sealed partial class RaftCore : IRaftCore
     {
         if (Log.TermAt(index) != term || index <= Durable)
         {
-            return; // those entries were replaced meanwhile
+            return; // The flushed entries have since been replaced.
         }
 
         Durable = index;
@@ -270,7 +270,9 @@ internal sealed partial class RaftCore : IRaftCore
 
     private void RaiseCommit(long to) => Commit = Math.Max(Commit, to);
 
-    /// <summary>Applied is what is decided and durable here, so that no state is ahead of its log.</summary>
+    /// <summary>
+    /// Requests the application of entries that are both committed and locally durable, so that the state is never ahead of the log.
+    /// </summary>
     private void AnnounceApply()
     {
         long upTo = Math.Min(Commit, Has(RaftFaults.CountBeforeFlush) ? Log.LastIndex : Durable);

@@ -1,8 +1,8 @@
 namespace GoQueue.Consensus.Core;
 
 /// <summary>
-/// What the shell is to do, in this order: hard states, truncations and appends as listed, then the sends; then the flush, and its completion fed
-/// back. A closed set.
+/// An action for the host loop; a closed hierarchy. The loop performs hard state saves, truncations and appends in list order, then the
+/// sends, then the flush, whose completion it reports to the core.
 /// </summary>
 internal abstract record RaftEffect
 {
@@ -10,32 +10,35 @@ internal abstract record RaftEffect
     {
     }
 
-    /// <param name="IsFlushed">Always, but for the deliberate bug of that name.</param>
+    /// <param name="IsFlushed">Always true, except with the deliberate bug <c>VoteWithoutFlushing</c>.</param>
     public sealed record SaveHardState(HardState State, bool IsFlushed) : RaftEffect;
 
-    /// <summary>Drop the entry of that index and all behind it.</summary>
+    /// <summary>Removes the entry at the index and all later entries.</summary>
     public sealed record TruncateLog(long FromIndex) : RaftEffect;
 
-    /// <summary>Write and, at the end of the turn, flush.</summary>
+    /// <summary>Writes entries, which are flushed at the end of the turn.</summary>
     public sealed record AppendEntries(IReadOnlyList<RaftEntry> Entries) : RaftEffect;
 
     public sealed record Send(MemberId To, RaftMessage Message) : RaftEffect;
 
-    /// <summary>Call it once the hard states listed before are durable; also when there was no room for entries.</summary>
+    /// <summary>Invokes a callback once the preceding hard states are durable, even if appending entries failed on a full disk.</summary>
     public sealed record Tell(Action What) : RaftEffect;
 
-    /// <summary>Entries up to it are decided and durable here: apply them.</summary>
+    /// <summary>Applies the entries up to the index, which are committed and locally durable.</summary>
     public sealed record Apply(long UpTo) : RaftEffect;
 
     /// <summary>The read may be served once everything up to <paramref name="Index"/> is applied.</summary>
     public sealed record ReadReady(long Ticket, long Index) : RaftEffect;
 
-    /// <summary>This member does not lead, or no longer.</summary>
+    /// <summary>Rejects a read because this member is not the leader.</summary>
     public sealed record ReadRefused(long Ticket) : RaftEffect;
 
-    /// <summary>Make it durable, drop the log, take over its state; then feed <see cref="RaftInput.SnapshotInstalled"/>.</summary>
+    /// <summary>
+    /// Persists a snapshot, discards the log and adopts the snapshot's state. The loop then reports
+    /// <see cref="RaftInput.SnapshotInstalled"/>.
+    /// </summary>
     public sealed record InstallSnapshot(RaftSnapshot Snapshot) : RaftEffect;
 
-    /// <summary>Call <see cref="RaftInput.TimerFired"/> at that time of the shell's monotonic clock, instead of any time named before.</summary>
+    /// <summary>Schedules <see cref="RaftInput.TimerFired"/> on the loop's monotonic clock, replacing any previous deadline.</summary>
     public sealed record SetTimer(TimeSpan Deadline) : RaftEffect;
 }

@@ -1,48 +1,51 @@
 namespace GoQueue.Consensus.Core;
 
-/// <summary>Everything that can happen to a member. A closed set.</summary>
+/// <summary>An event for the Raft core; a closed hierarchy.</summary>
 internal abstract record RaftInput
 {
     private RaftInput()
     {
     }
 
-    /// <summary>The deadline passed. Too early or too often is harmless.</summary>
+    /// <summary>The deadline has passed. Early or repeated firing is harmless.</summary>
     public sealed record TimerFired : RaftInput
     {
         public static readonly TimerFired Instance = new();
     }
 
-    /// <param name="From">As the transport proved it.</param>
+    /// <param name="From">The sender, as authenticated by the transport.</param>
     public sealed record Received(MemberId From, RaftMessage Message) : RaftInput;
 
-    /// <summary>The log is on the device up to the entry of that index and term.</summary>
+    /// <summary>The log is flushed up to the entry with this index and term.</summary>
     public sealed record Flushed(long Index, long Term) : RaftInput;
 
-    /// <summary>There was no room on the disk from that entry on; nothing of this step was sent. The entries are forgotten.</summary>
+    /// <summary>
+    /// The entries from this index on could not be written because the disk is full. No message of this step was sent. The core drops the
+    /// entries.
+    /// </summary>
     public sealed record AppendFailed(long FromIndex) : RaftInput;
 
-    /// <summary>Commands for the log; only to a leader that accepts them (<see cref="RaftCore.RefusesProposals"/>).</summary>
+    /// <summary>Commands to append. Valid only on a leader that accepts proposals (<see cref="RaftCore.RefusesProposals"/>).</summary>
     public sealed record Propose(IReadOnlyList<ReadOnlyMemory<byte>> Commands) : RaftInput;
 
-    /// <summary>Reads that came together. Answered by ticket.</summary>
+    /// <summary>A batch of reads, each identified by a ticket.</summary>
     public sealed record Read(IReadOnlyList<long> Tickets) : RaftInput;
 
-    /// <summary>The connection to a member broke: evidence that it is gone.</summary>
+    /// <summary>The connection to a member broke, which suggests that the member has failed.</summary>
     public sealed record LinkLost(MemberId Peer) : RaftInput;
 
-    /// <summary>Only what <see cref="RaftCore.Check"/> lets pass.</summary>
+    /// <summary>A membership change that has passed <see cref="RaftCore.Check"/>.</summary>
     public sealed record Change(MembershipChange What) : RaftInput;
 
     public sealed record Transfer(MemberId Target) : RaftInput;
 
-    /// <summary>A snapshot of this member's own state is durable; the log may begin behind <paramref name="CompactTo"/>.</summary>
+    /// <summary>A local snapshot is durable, so the log may be compacted up to <paramref name="CompactTo"/>.</summary>
     public sealed record SnapshotTaken(RaftSnapshot Snapshot, long CompactTo) : RaftInput;
 
-    /// <summary>What <see cref="RaftEffect.InstallSnapshot"/> asked for is done and durable.</summary>
+    /// <summary>The snapshot from <see cref="RaftEffect.InstallSnapshot"/> is installed and durable.</summary>
     public sealed record SnapshotInstalled(RaftSnapshot Snapshot) : RaftInput;
 
-    /// <summary>There was no room for it; nothing changed.</summary>
+    /// <summary>The snapshot could not be installed because the disk is full. Nothing changed.</summary>
     public sealed record SnapshotFailed : RaftInput
     {
         public static readonly SnapshotFailed Instance = new();

@@ -3,8 +3,8 @@ using GoQueue.Core;
 namespace GoQueue.Consensus.Core;
 
 /// <summary>
-/// The log above its base, in memory: metadata is small, and snapshots keep this short. The base is the last entry that a snapshot stands for and
-/// that is no longer here; of it only index and term are known.
+/// Holds the entries after the base index in memory; metadata is small and snapshots keep the log short. The base is the last compacted
+/// entry, of which only the index and term are retained.
 /// </summary>
 internal sealed class RaftLog(long baseIndex, long baseTerm)
 {
@@ -18,12 +18,12 @@ internal sealed class RaftLog(long baseIndex, long baseTerm)
 
     public long LastTerm => entries.Count > 0 ? entries[^1].Term : BaseTerm;
 
-    /// <summary>Of all entries held.</summary>
+    /// <summary>The total size of the retained entries.</summary>
     public long Bytes { get; private set; }
 
     public bool Holds(long index) => index > BaseIndex && index <= LastIndex;
 
-    /// <summary>-1 when the log does not reach there, or no longer.</summary>
+    /// <summary>Returns the term of an entry, or -1 if the index is compacted or past the end.</summary>
     public long TermAt(long index)
     {
         if (index == BaseIndex)
@@ -51,7 +51,7 @@ internal sealed class RaftLog(long baseIndex, long baseTerm)
         Bytes += entry.Size;
     }
 
-    /// <summary>Drops <paramref name="from"/> and everything behind it.</summary>
+    /// <summary>Removes the entry at <paramref name="from"/> and all later entries.</summary>
     public void TruncateFrom(long from)
     {
         Invariant.Check(from > BaseIndex, "what a snapshot stands for is not truncated", BaseIndex + 1, from);
@@ -64,7 +64,7 @@ internal sealed class RaftLog(long baseIndex, long baseTerm)
         entries.RemoveRange(keep, entries.Count - keep);
     }
 
-    /// <summary>Lets go of entries up to <paramref name="index"/>, which a snapshot stands for.</summary>
+    /// <summary>Discards the entries up to <paramref name="index"/>, which a snapshot covers.</summary>
     public void CompactTo(long index)
     {
         if (index <= BaseIndex)
@@ -84,7 +84,7 @@ internal sealed class RaftLog(long baseIndex, long baseTerm)
         BaseIndex = index;
     }
 
-    /// <summary>Begins anew behind a snapshot that came from elsewhere.</summary>
+    /// <summary>Clears the log and restarts it after a received snapshot.</summary>
     public void Reset(long index, long term)
     {
         entries.Clear();
@@ -93,7 +93,7 @@ internal sealed class RaftLog(long baseIndex, long baseTerm)
         BaseTerm = term;
     }
 
-    /// <summary>Entries from <paramref name="from"/> on that fit; at least one when there is one.</summary>
+    /// <summary>Returns the entries starting at <paramref name="from"/> that fit the size limit, and at least one if any exists.</summary>
     public RaftEntry[] Slice(long from, int maxBytes, out int bytes)
     {
         bytes = 0;
@@ -114,8 +114,8 @@ internal sealed class RaftLog(long baseIndex, long baseTerm)
     }
 
     /// <summary>
-    /// The largest index up to <paramref name="index"/> whose term is not above <paramref name="term"/>: nothing between can agree with a log that
-    /// has that term at that index. The base when it lies below what is held.
+    /// Returns the largest index up to <paramref name="index"/> whose term is at most <paramref name="term"/>. The skipped entries cannot
+    /// match a log that has that term at that index. The search stops at the base index.
     /// </summary>
     public long FindConflict(long index, long term)
     {

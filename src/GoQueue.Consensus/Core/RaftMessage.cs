@@ -1,45 +1,49 @@
 namespace GoQueue.Consensus.Core;
 
-/// <summary>What members say to each other. Bytes: docs/internals/raft-messages.md. A closed set.</summary>
-/// <param name="Term">The sender's, but for a pre-vote: there the term it would begin.</param>
+/// <summary>A message between quorum members; a closed hierarchy. For the wire format, see docs/internals/raft-messages.md.</summary>
+/// <param name="Term">The sender's term. In a pre-vote, the term that the sender would start.</param>
 internal abstract record RaftMessage(long Term)
 {
-    /// <summary>Would you vote for me? Nothing changes anywhere by asking (thesis section 9.6).</summary>
+    /// <summary>Asks whether the receiver would grant a vote, without changing any state (Raft thesis, section 9.6).</summary>
     public sealed record PreVote(long Term, long LastIndex, long LastTerm) : RaftMessage(Term);
 
-    /// <param name="Term">That of the request when granted, else the responder's.</param>
+    /// <param name="Term">The request's term if granted; otherwise the responder's term.</param>
     public sealed record PreVoteAnswer(long Term, bool IsGranted) : RaftMessage(Term);
 
-    /// <param name="IsTransfer">The leader itself asked for this election.</param>
+    /// <param name="IsTransfer">True if the leader requested this election to transfer leadership.</param>
     public sealed record Vote(long Term, long LastIndex, long LastTerm, bool IsTransfer) : RaftMessage(Term);
 
     public sealed record VoteAnswer(long Term, bool IsGranted) : RaftMessage(Term);
 
     public sealed record Append(long Term, long PreviousIndex, long PreviousTerm, long Commit, IReadOnlyList<RaftEntry> Entries) : RaftMessage(Term);
 
-    /// <summary>Accepted: everything up to <paramref name="Match"/> agrees with the leader's log and is on the device.</summary>
-    /// <param name="IsCounted">False from a member that lost its vote: it holds the entries but promises nothing.</param>
+    /// <summary>The follower's log matches the leader's and is flushed up to <paramref name="Match"/>.</summary>
+    /// <param name="IsCounted">
+    /// False if the sender has lost its right to vote. It stores the entries, but they do not count towards a commit.
+    /// </param>
     public sealed record AppendAccepted(long Term, long Match, bool IsCounted) : RaftMessage(Term);
 
-    /// <summary>The entry before the sent ones is not there. The logs can agree up to <paramref name="HintIndex"/> at most.</summary>
+    /// <summary>
+    /// The follower lacks the entry that precedes those sent. The logs can match at most up to <paramref name="HintIndex"/>.
+    /// </summary>
     public sealed record AppendRejected(long Term, long PreviousIndex, long HintIndex, long HintTerm) : RaftMessage(Term);
 
-    /// <param name="Round">Numbers the leader's questions whether it still leads.</param>
-    /// <param name="Commit">Never above what the receiver is known to hold.</param>
+    /// <param name="Round">The sequence number of the leadership confirmation round.</param>
+    /// <param name="Commit">The commit index, capped at the receiver's match index.</param>
     public sealed record Heartbeat(long Term, long Round, long Commit) : RaftMessage(Term);
 
     public sealed record HeartbeatAnswer(long Term, long Round, bool IsCounted) : RaftMessage(Term);
 
-    /// <param name="TotalBytes">Of the whole snapshot.</param>
-    /// <param name="TotalChecksum">CRC-32C of the whole.</param>
+    /// <param name="TotalBytes">The size of the whole snapshot.</param>
+    /// <param name="TotalChecksum">CRC-32C of the whole snapshot.</param>
     /// <param name="Checksum">CRC-32C of <paramref name="Data"/>.</param>
     public sealed record SnapshotChunk(long Term, long Index, long IndexTerm, long TotalBytes, uint TotalChecksum, long Position, uint Checksum, ReadOnlyMemory<byte> Data)
         : RaftMessage(Term);
 
-    /// <summary>How much of the snapshot is there.</summary>
-    /// <param name="Match">0 while it is incomplete; then as in <see cref="AppendAccepted"/>.</param>
+    /// <summary>Reports how much of a snapshot the member has received.</summary>
+    /// <param name="Match">0 while the snapshot is incomplete; afterwards as in <see cref="AppendAccepted"/>.</param>
     public sealed record SnapshotAnswer(long Term, long Index, long NextPosition, long Match, bool IsCounted) : RaftMessage(Term);
 
-    /// <summary>Begin an election at once: the leader hands over (thesis section 3.10).</summary>
+    /// <summary>Asks the target of a leadership transfer to start an election immediately (Raft thesis, section 3.10).</summary>
     public sealed record TimeoutNow(long Term) : RaftMessage(Term);
 }

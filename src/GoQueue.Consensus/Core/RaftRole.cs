@@ -4,7 +4,7 @@ internal enum RaftRole : byte
 {
     Follower = 0,
 
-    /// <summary>Asks whether an election could be won; its term stays.</summary>
+    /// <summary>The member is running a pre-vote and has not incremented its term.</summary>
     PreCandidate = 1,
 
     Candidate = 2,

@@ -6,7 +6,9 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Consensus.Core;
 
-/// <summary>The state after an entry, in place of the log up to it. Immutable, shared by the disk, the core and transfers under way.</summary>
+/// <summary>
+/// The state after a log entry, which replaces the log up to that entry. Immutable; shared by storage, the core and in-flight transfers.
+/// </summary>
 internal sealed class RaftSnapshot
 {
     public const byte Version = 1;
@@ -25,21 +27,21 @@ internal sealed class RaftSnapshot
         Checksum = Crc32C.Compute(bytes.Span);
     }
 
-    /// <summary>Of the last entry it stands for.</summary>
+    /// <summary>The index of the last entry that the snapshot covers.</summary>
     public long Index { get; }
 
     public long Term { get; }
 
-    /// <summary>In force at <see cref="Index"/>.</summary>
+    /// <summary>The configuration in effect at <see cref="Index"/>.</summary>
     public RaftConfiguration Configuration { get; }
 
-    /// <summary>What the state machine wrote; opaque to Raft.</summary>
+    /// <summary>The serialized state machine; opaque to Raft.</summary>
     public ReadOnlyMemory<byte> State { get; }
 
-    /// <summary>The whole file (docs/internals/raft-log.md): what is kept is what is sent.</summary>
+    /// <summary>The whole snapshot file, used both on disk and in transfers (docs/internals/raft-log.md).</summary>
     public ReadOnlyMemory<byte> Bytes { get; }
 
-    /// <summary>Of all the bytes.</summary>
+    /// <summary>The checksum of the whole file.</summary>
     public uint Checksum { get; }
 
     public static RaftSnapshot Make(long index, long term, RaftConfiguration configuration, ReadOnlySpan<byte> state)
@@ -60,7 +62,7 @@ internal sealed class RaftSnapshot
         return new RaftSnapshot(index, term, configuration, bytes.AsMemory(stateAt), bytes);
     }
 
-    /// <summary>Null when the bytes are damaged, or of a version that this program does not know.</summary>
+    /// <summary>Parses a snapshot. Returns null if it is corrupt or has an unknown version.</summary>
     public static RaftSnapshot? TryParse(ReadOnlyMemory<byte> bytes)
     {
         ReadOnlySpan<byte> span = bytes.Span;
@@ -79,7 +81,7 @@ internal sealed class RaftSnapshot
             : new RaftSnapshot(index, term, configuration, bytes[^from.ReadRest().Length..], bytes);
     }
 
-    /// <summary>True when sound bytes are of a version that only a newer program knows.</summary>
+    /// <summary>Returns true if the header has a newer format version than this program supports.</summary>
     public static bool IsNewer(ReadOnlySpan<byte> bytes) =>
         bytes.Length >= HeaderSize && bytes[0] == 'G' && bytes[1] == 'Q' && bytes[3] == Kind && bytes[2] > Version;
 }

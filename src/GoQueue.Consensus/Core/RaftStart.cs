@@ -1,27 +1,29 @@
 namespace GoQueue.Consensus.Core;
 
-/// <summary>What a member knows when it starts: all of it durable.</summary>
+/// <summary>The durable state from which a member starts.</summary>
 internal sealed record RaftStart
 {
     public required MemberId Self { get; init; }
 
     public required HardState HardState { get; init; }
 
-    /// <summary>Null for none yet: the log begins at entry 1.</summary>
+    /// <summary>The latest snapshot. If null, the log starts at index 1.</summary>
     public required RaftSnapshot? Snapshot { get; init; }
 
-    /// <summary>In force before the first entry of the log; with a snapshot its configuration counts.</summary>
+    /// <summary>The configuration in effect before the first log entry. A snapshot's configuration takes precedence.</summary>
     public required RaftConfiguration Configuration { get; init; }
 
-    /// <summary>From the entry behind the snapshot, or an earlier one, on.</summary>
+    /// <summary>The log entries, starting no later than the first entry after the snapshot.</summary>
     public required IReadOnlyList<RaftEntry> Entries { get; init; }
 
     /// <summary>Term of the entry before the first of <see cref="Entries"/>.</summary>
     public required long BaseTerm { get; init; }
 
-    /// <summary>Entries up to it are known to be decided.</summary>
+    /// <summary>The highest index known to be committed.</summary>
     public required long Commit { get; init; }
 
-    /// <summary>False after the vote state was lost: the member follows, but neither votes nor counts until it is added anew.</summary>
+    /// <summary>
+    /// False if the vote state was lost. The member then replicates, but neither votes nor counts towards a majority until it is re-added.
+    /// </summary>
     public required bool MayVote { get; init; }
 }

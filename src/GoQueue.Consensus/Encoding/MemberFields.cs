@@ -5,7 +5,7 @@ using GoQueue.Metadata.Quorum;
 
 namespace GoQueue.Consensus.Encoding;
 
-/// <summary>Members of the quorum in the Raft formats: node id, incarnation, host, port.</summary>
+/// <summary>Encodes quorum members in the Raft formats: node id, incarnation, host, port.</summary>
 internal static class MemberFields
 {
     private const int SmallestMember = 2 + 16 + 2 + 4;
@@ -27,7 +27,7 @@ internal static class MemberFields
         }
     }
 
-    /// <summary>Its values may still break <see cref="MemberRules"/>.</summary>
+    /// <summary>Reads a member without validating it against <see cref="MemberRules"/>.</summary>
     public static QuorumMember ReadMember(this ref FieldReader from) =>
         new(new NodeId(from.ReadName(MemberRules.MaxNodeIdLength)), from.ReadGuid(), from.ReadName(MemberRules.MaxHostLength), from.ReadInt32());
 

@@ -6,7 +6,7 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Consensus.Encoding;
 
-/// <summary>Bytes of the calls that a member makes to the leader, and of their answers, version 1 (docs/internals/raft-messages.md).</summary>
+/// <summary>Encodes a member's requests to the leader and their responses, version 1 (docs/internals/raft-messages.md).</summary>
 internal static class PeerCalls
 {
     public const int MaxCommands = 1 << 16;
@@ -36,7 +36,7 @@ internal static class PeerCalls
         return SharedBuffer.CopyOf(to.WrittenSpan);
     }
 
-    /// <summary>Null when the bytes are none. The commands are copies.</summary>
+    /// <summary>Parses proposals and copies their commands. Returns null if the request is malformed.</summary>
     public static List<ReadOnlyMemory<byte>>? ReadProposals(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);
@@ -86,7 +86,7 @@ internal static class PeerCalls
         return SharedBuffer.CopyOf(to.WrittenSpan);
     }
 
-    /// <summary>Null when the bytes are none.</summary>
+    /// <summary>Parses an admin request. Returns null if it is malformed.</summary>
     public static QuorumRequest? ReadAdmin(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);
@@ -120,7 +120,10 @@ internal static class PeerCalls
         return SharedBuffer.CopyOf(to.WrittenSpan);
     }
 
-    /// <summary>An answer that cannot be read is <see cref="ErrorCode.OutcomeUnknown"/>: the other side did something.</summary>
+    /// <summary>
+    /// Parses a response. A malformed response yields <see cref="ErrorCode.OutcomeUnknown"/>, because the leader may have executed the
+    /// request.
+    /// </summary>
     public static Result<long> ReadAnswer(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);

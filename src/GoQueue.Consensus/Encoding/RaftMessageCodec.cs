@@ -6,8 +6,9 @@ using GoQueue.Core.Fields;
 namespace GoQueue.Consensus.Encoding;
 
 /// <summary>
-/// Bytes of the messages between members, version 1 (docs/internals/raft-messages.md). Names the disk that is spoken to, so that a node with a wiped
-/// disk does not answer for the one before. What the transport delivers is whole and from whom it says; everything else is checked here.
+/// Encodes messages between members, version 1 (docs/internals/raft-messages.md). Each message names the target incarnation, so that a node
+/// with a wiped disk does not respond as its predecessor. The transport guarantees complete messages and the sender's identity; this class
+/// validates the rest.
 /// </summary>
 internal static class RaftMessageCodec
 {
@@ -90,8 +91,10 @@ internal static class RaftMessageCodec
         }
     }
 
-    /// <summary>Null when the bytes are no message of this version. The message holds copies and nothing of the bytes.</summary>
-    /// <param name="to">The disk that is spoken to.</param>
+    /// <summary>
+    /// Parses a message, or returns null if it is malformed or has another version. The result does not reference the input buffer.
+    /// </summary>
+    /// <param name="to">The target incarnation.</param>
     public static RaftMessage? TryRead(ReadOnlySpan<byte> bytes, out Guid to)
     {
         FieldReader from = new(bytes);

@@ -7,8 +7,8 @@ using Microsoft.Extensions.Logging;
 namespace GoQueue.Consensus.Formation;
 
 /// <summary>
-/// Drives <see cref="FormationMachine"/>: tells other nodes its view and hears theirs, and keeps its record on the disk. Made before the transport
-/// starts; answers others for as long as the node runs, because a node that comes late learns of the cluster that way.
+/// Drives <see cref="FormationMachine"/>: exchanges views with other nodes and persists the formation record. Create it before the
+/// transport starts. It serves requests for the lifetime of the node, because late nodes discover the cluster that way.
 /// </summary>
 public sealed class ClusterFormation
 {
@@ -30,7 +30,7 @@ public sealed class ClusterFormation
     private Exception? broken;
     private TaskCompletionSource changed = NewSignal();
 
-    /// <exception cref="MetadataLogUnusableException">The record of the directory cannot be read.</exception>
+    /// <exception cref="MetadataLogUnusableException">The formation record cannot be read.</exception>
     public ClusterFormation(FormationOptions options, FormationEnvironment environment, ILogDirectory directory)
     {
         this.options = options;
@@ -48,7 +48,7 @@ public sealed class ClusterFormation
         environment.Transport.OnLinkChange(_ => Wake());
     }
 
-    /// <summary>What the disk holds; null on an empty one.</summary>
+    /// <summary>The persisted record; null for an empty data directory.</summary>
     public FormationRecord? Record
     {
         get
@@ -60,7 +60,7 @@ public sealed class ClusterFormation
         }
     }
 
-    /// <summary>Where nodes are, by node id: the static list, or who was found by the name.</summary>
+    /// <summary>The known node addresses, sorted by node id, from the static list or from name discovery.</summary>
     public IReadOnlyList<PeerAddress> Known
     {
         get
@@ -73,8 +73,8 @@ public sealed class ClusterFormation
     }
 
     /// <summary>
-    /// Completes when the cluster is decided, with this node as a member of its genesis (stage formed) or as one that has to join it. At once when that
-    /// was so at the start.
+    /// Completes when the cluster is formed, with this node either in the genesis (stage <c>Formed</c>) or due to join. Completes
+    /// immediately if formation was already decided at startup.
     /// </summary>
     /// <exception cref="MetadataLogUnusableException">The node cannot become part of the cluster that it found.</exception>
     public async Task<FormationRecord> RunAsync(CancellationToken cancellationToken)
@@ -97,7 +97,7 @@ public sealed class ClusterFormation
         }
     }
 
-    /// <summary>The cluster took this disk as a learner; from now on the node does not ask for that any more.</summary>
+    /// <summary>Records that the cluster added this incarnation as a learner, so that the node stops asking to join.</summary>
     public void MarkJoined()
     {
         lock (gate)
@@ -131,7 +131,7 @@ public sealed class ClusterFormation
 
             if (record is { IsDecided: true })
             {
-                await TaskWaiting.AllAsync(AskAll(cancellationToken)); // the news for the others, so that they need not ask
+                await TaskWaiting.AllAsync(AskAll(cancellationToken)); // Announce the decision so that other nodes need not poll for it.
                 Log.Formed(environment.Logger, record.Genesis.ClusterId, record.Stage, string.Join(", ", record.Genesis.Voters.Select(member => member.Node)));
                 return record;
             }
@@ -147,7 +147,7 @@ public sealed class ClusterFormation
         }
     }
 
-    /// <summary>Tells every known node the view of this one and hears theirs; who still owes an answer is left alone.</summary>
+    /// <summary>Exchanges views with every known node that has no request outstanding.</summary>
     private Task[] AskAll(CancellationToken cancellationToken)
     {
         List<Task> asked = [];
@@ -179,14 +179,14 @@ public sealed class ClusterFormation
         return [.. asked];
     }
 
-    /// <summary>Never fails: who does not answer is asked again.</summary>
+    /// <summary>Exchanges views with one node. Never throws; an unresponsive node is retried later.</summary>
     private async Task AskAsync(NodeId node, SharedBuffer view, CancellationToken cancellationToken)
     {
         Guid? diskBefore = DiskOf(node);
         try
         {
             Result<SharedBuffer> answer = await environment.Transport.CallAsync(node, PeerMessageKind.FormationView, PeerChannel.Control, view, AnswerWithin, cancellationToken);
-            Answered(node); // before it is looked at: what follows from it must reach this node too
+            Answered(node); // Clear the outstanding request first, so that any resulting change is also sent to that node.
             if (answer.IsOk)
             {
                 using SharedBuffer bytes = answer.Value;
@@ -240,7 +240,10 @@ public sealed class ClusterFormation
         }
     }
 
-    /// <summary>An answer that another disk of the node overtook, by a link of its own, is too old to be believed.</summary>
+    /// <summary>
+    /// Processes a response, unless it is stale because another incarnation of the node has made contact over its own connection in the
+    /// meantime.
+    /// </summary>
     private void ObserveAnswer(FormationView view, Guid? diskBefore)
     {
         lock (gate)
@@ -279,7 +282,10 @@ public sealed class ClusterFormation
         }
     }
 
-    /// <summary>Under the gate. A record that could not be made durable is shown to nobody: formation ends with the failure.</summary>
+    /// <summary>
+    /// Persists a changed record. If that fails, the record is never shown to other nodes and formation fails. The caller holds
+    /// <c>gate</c>.
+    /// </summary>
     private void SaveIfChanged()
     {
         if (broken is { } before)
@@ -326,7 +332,7 @@ public sealed class ClusterFormation
         }
     }
 
-    /// <summary>Nodes once found stay known: a name that resolves to less for a moment takes nobody away.</summary>
+    /// <summary>Adds discovered nodes. Nodes are never removed, because a name may temporarily resolve to fewer addresses.</summary>
     private void Found(IReadOnlyList<PeerAddress> found)
     {
         lock (gate)

@@ -8,23 +8,30 @@ using Microsoft.Extensions.Logging;
 
 namespace GoQueue.Consensus.Formation;
 
-/// <summary>How a node becomes a learner of a cluster that formed without its disk: it asks any member, which passes it on to the leader.</summary>
+/// <summary>
+/// Adds a node as a learner to a cluster that formed without its incarnation. The node asks any member, which forwards the request to the
+/// leader.
+/// </summary>
 public static class ClusterJoining
 {
     private const byte Version = 1;
 
-    /// <summary>A disk heard so recently is alive, and another one under the same id is a second node.</summary>
+    /// <summary>
+    /// An incarnation seen within this time is considered alive, so another one with the same node id is a duplicate node.
+    /// </summary>
     private static readonly TimeSpan Alive = TimeSpan.FromSeconds(3);
 
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Takes in nodes that ask, from now on.</summary>
+    /// <summary>Starts serving join requests.</summary>
     public static void Serve(IPeerTransport transport, IMetadataQuorum quorum, ILogger log) =>
         transport.OnCall(PeerMessageKind.FormationGenesis, (message, cancellationToken) => TakeInAsync(transport, quorum, log, message, cancellationToken));
 
-    /// <summary>Asks again and again until the cluster took this disk; the Raft log of this node must be open, because it is sent to at once.</summary>
-    /// <param name="contacts">Whom to ask; asked for anew at every turn.</param>
+    /// <summary>
+    /// Retries until the cluster accepts this incarnation. This node's Raft log must be open, because replication starts immediately.
+    /// </summary>
+    /// <param name="contacts">Returns the nodes to ask. Called for every round of attempts.</param>
     public static async Task JoinAsync(IPeerTransport transport, QuorumMember self, Func<IReadOnlyList<NodeId>> contacts, TimeProvider time, ILogger log, CancellationToken cancellationToken)
     {
         string said = string.Empty;
@@ -82,7 +89,7 @@ public static class ClusterJoining
         return answer.IsOk ? new PeerReply(answer.Value) : answer.Error;
     }
 
-    /// <summary>A disk that was there before under the same id is taken out first, unless it lives.</summary>
+    /// <summary>Adds a learner. First removes a previous incarnation with the same node id, or fails if that one is still alive.</summary>
     private static async Task<Error?> AddAsync(IMetadataQuorum quorum, QuorumStatus status, QuorumMember member, ILogger log, CancellationToken cancellationToken)
     {
         QuorumMemberStatus? before = status.Members.FirstOrDefault(other => other.Member.Node == member.Node);

@@ -3,17 +3,17 @@ using Microsoft.Extensions.Logging;
 
 namespace GoQueue.Consensus.Formation;
 
-/// <summary>What formation needs of its surroundings.</summary>
+/// <summary>The dependencies of cluster formation.</summary>
 public sealed record FormationEnvironment
 {
     public required IPeerTransport Transport { get; init; }
 
-    /// <summary>Null for a static list.</summary>
+    /// <summary>Discovers peers by name; null for a static list.</summary>
     public IPeerFinder? Finder { get; init; }
 
     public required TimeProvider Time { get; init; }
 
-    /// <summary>Never gives the same id twice.</summary>
+    /// <summary>Generates unique ids.</summary>
     public required Func<Guid> NewId { get; init; }
 
     public required ILogger Logger { get; init; }

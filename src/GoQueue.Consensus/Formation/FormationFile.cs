@@ -8,8 +8,8 @@ using GoQueue.Storage.Directories;
 namespace GoQueue.Consensus.Formation;
 
 /// <summary>
-/// The file <c>formation.state</c> of a data directory (docs/internals/formation.md). Replaced as a whole: written beside, flushed, renamed, directory
-/// synced, so a crash leaves the old record or the new one.
+/// The <c>formation.state</c> file of a data directory (docs/internals/formation.md). It is replaced atomically (write a temporary file,
+/// fsync, rename, sync the directory), so a crash leaves either the old or the new record.
 /// </summary>
 public sealed class FormationFile(ILogDirectory directory)
 {
@@ -23,8 +23,10 @@ public sealed class FormationFile(ILogDirectory directory)
     private const int Crc = 4; // uint32, CRC-32C of everything after it
     private const int HeaderSize = 8;
 
-    /// <summary>Null when there is none.</summary>
-    /// <exception cref="MetadataLogUnusableException">It cannot be read; the node must not guess what it accepted.</exception>
+    /// <summary>Reads the record. Returns null if the file does not exist.</summary>
+    /// <exception cref="MetadataLogUnusableException">
+    /// The file is unreadable. The node must not guess which proposal it accepted.
+    /// </exception>
     public FormationRecord? Load()
     {
         if (!directory.Exists(Name))
@@ -43,7 +45,7 @@ public sealed class FormationFile(ILogDirectory directory)
     /// <summary>Returns when the record is durable.</summary>
     public void Save(FormationRecord record)
     {
-        directory.Delete(TemporaryName); // left behind by a crash in the middle of this
+        directory.Delete(TemporaryName); // May remain from a crash during an earlier save.
         using (ILogFile file = directory.Create(TemporaryName))
         {
             file.Write(0, Encode(record));
@@ -67,7 +69,7 @@ public sealed class FormationFile(ILogDirectory directory)
         return bytes;
     }
 
-    /// <summary>Never throws, whatever the bytes are. Codes: CorruptLog.</summary>
+    /// <summary>Parses a record. Never throws; invalid input yields <c>CorruptLog</c>.</summary>
     internal static Result<FormationRecord> Decode(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length is < HeaderSize or > MaxSize || bytes[0] != 'G' || bytes[1] != 'Q' || bytes[3] != 'G')

@@ -4,7 +4,9 @@ using GoQueue.Metadata.Quorum;
 
 namespace GoQueue.Consensus.Formation;
 
-/// <summary>The coordinator's part: finds that it is the lowest of a complete set, proposes, and decides when every member has accepted.</summary>
+/// <summary>
+/// The coordinator role. The lowest node id in a complete set proposes a genesis, and decides it when every member has accepted.
+/// </summary>
 public sealed partial class FormationMachine
 {
     private void Coordinate(TimeSpan now)
@@ -26,7 +28,7 @@ public sealed partial class FormationMachine
 
         if (CompleteSet(now) is not { } set || set[0].Node != options.Self)
         {
-            return; // not all are there, or a lower one coordinates
+            return; // Nodes are missing, or a lower node id coordinates.
         }
 
         if (Record is { Stage: FormationStage.Accepted } waiting)
@@ -47,7 +49,10 @@ public sealed partial class FormationMachine
         Propose(set);
     }
 
-    /// <summary>A new proposal, which replaces one of this node that was not decided: it was not decided by this disk, and so by nobody.</summary>
+    /// <summary>
+    /// Creates a proposal, replacing this node's undecided one. That is safe because only this incarnation could have decided the old
+    /// proposal.
+    /// </summary>
     private void Propose(List<QuorumMember> set)
     {
         long attempt = OwnAttempts + 1;
@@ -75,12 +80,12 @@ public sealed partial class FormationMachine
             seen.View.Record is { Stage: FormationStage.Accepted } theirs && theirs.Proposal.Id == held.Proposal.Id);
 
     /// <summary>
-    /// Also a node more makes a new proposal: it may coordinate one of its own that has some of the same members, and then each would wait for
-    /// the other for ever; named by this one it gives way.
+    /// Returns true if the genesis names exactly the current set of nodes. An additional node also forces a new proposal: it may be
+    /// coordinating an overlapping one, which would deadlock, and it yields once this node's proposal includes it.
     /// </summary>
     private static bool StillHolds(Genesis genesis, List<QuorumMember> set) => set.Count == Members(genesis).Count() && Members(genesis).All(set.Contains);
 
-    /// <summary>The nodes that are there, by id; null while some are missing, and then the problem says which.</summary>
+    /// <summary>Returns the available nodes sorted by id. If some are missing, reports them in <c>Problem</c> and returns null.</summary>
     private List<QuorumMember>? CompleteSet(TimeSpan now)
     {
         SortedDictionary<NodeId, QuorumMember> there = [];
@@ -118,7 +123,7 @@ public sealed partial class FormationMachine
         return [.. there.Values];
     }
 
-    /// <summary>A node with the address that it wants, or the one it was found at. A static list has the last word.</summary>
+    /// <summary>Returns a member with its advertised address, or else its discovered address. A static list overrides both.</summary>
     private QuorumMember? MemberAt(FormationView view)
     {
         bool isKnown = addresses.TryGetValue(view.Node, out PeerAddress? address);

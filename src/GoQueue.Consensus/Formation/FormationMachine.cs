@@ -5,24 +5,26 @@ using GoQueue.Metadata.Quorum;
 namespace GoQueue.Consensus.Formation;
 
 /// <summary>
-/// Agrees one genesis among nodes with empty disks. Pure: views of others and the time go in, the record of this node and its view come out. Whoever
-/// drives it makes a changed <see cref="Record"/> durable before it shows the <see cref="View"/> to anybody.
+/// Agrees on one genesis among nodes with empty disks. This pure state machine takes other nodes' views and the time, and produces this
+/// node's record and view. The caller must persist a changed <see cref="Record"/> before it sends the <see cref="View"/>.
 /// </summary>
 /// <remarks>
-/// A two-phase commit with the lowest node as coordinator, told by views alone, so that lost, repeated and late messages do no harm:
+/// A two-phase commit coordinated by the lowest node id. Nodes exchange only views, so lost, duplicate and late messages are harmless:
 /// <code>
-/// nothing  -> Accepted  own proposal (lowest of a complete set), or a coordinator's proposal that names this disk
-/// Accepted -> Formed    coordinator: every member's view shows the proposal; member: anybody's view shows it decided
-/// Accepted -> Accepted  a later attempt of the same coordinator; the coordinator's disk was wiped and it asks all the same nodes again;
-///                       or this node coordinated and gives way to a lower one
-/// Accepted -> Released  its coordinator has moved on to something else, so it can never be decided
-/// any undecided -> Joining  a cluster was decided without this disk
+/// nothing  -> Accepted  own proposal (lowest of a complete set), or a coordinator's proposal that names this incarnation
+/// Accepted -> Formed    coordinator: every member's view shows the proposal; member: any view shows it as decided
+/// Accepted -> Accepted  a later attempt by the same coordinator; a wiped coordinator proposes all the same nodes again;
+///                       or this node was coordinating and yields to a lower node id
+/// Accepted -> Released  the coordinator has abandoned the proposal, so it can never be decided
+/// any undecided -> Joining  a cluster was decided without this incarnation
 /// </code>
-/// Why there is never a second cluster: a genesis is decided only by its coordinator, whose current record it is, after every member's disk held it.
-/// A member lets go of an acceptance only when the decision can no longer fall: its coordinator (the same disk) shows another record in that
-/// attempt or a later one; or a member of it is part of another decided cluster, and so never will accept, or never would have let go; or the
-/// coordinator's disk is gone. In the last case the decision may have fallen and been told to somebody of the set: therefore the new
-/// proposal must name all of the same nodes, and one that knows of the decision refuses it.
+/// A second cluster cannot form. Only the coordinator decides a genesis, while that genesis is its current record and after every member
+/// has persisted it. A member releases an accepted proposal only when it can no longer be decided:
+/// - The same coordinator incarnation shows a different record for that attempt or a later one.
+/// - A member of the proposal belongs to another decided cluster. It will never accept, and it would not have released a proposal that
+///   could still be decided.
+/// - The coordinator's disk is gone. The proposal may then have been decided and announced to some member, so the new proposal must name
+///   all the same nodes, and a node that knows the decision rejects it.
 /// </remarks>
 public sealed partial class FormationMachine
 {
@@ -33,8 +35,8 @@ public sealed partial class FormationMachine
     private string objection = string.Empty;
     private string waitingFor = string.Empty;
 
-    /// <param name="record">From the disk; null on an empty one.</param>
-    /// <param name="newId">Never gives the same id twice.</param>
+    /// <param name="record">The persisted record; null for an empty data directory.</param>
+    /// <param name="newId">Generates unique ids.</param>
     public FormationMachine(FormationOptions options, FormationRecord? record, Func<Guid> newId)
     {
         this.options = options;
@@ -46,37 +48,37 @@ public sealed partial class FormationMachine
         }
     }
 
-    /// <summary>What must be on the disk before <see cref="View"/> is shown.</summary>
+    /// <summary>The record that must be durable before <see cref="View"/> is sent.</summary>
     public FormationRecord? Record { get; private set; }
 
     public FormationView View => new(options.Self, options.Incarnation, options.Host, options.Port, OwnAttempts, Record);
 
-    /// <summary>In words, why it does not go on; empty when it does, or all is decided. For the log.</summary>
+    /// <summary>The reason why formation is blocked, for logging. Empty if it is progressing or decided.</summary>
     public string Problem => Record is { IsDecided: true } ? objection : objection.Length > 0 ? objection : waitingFor;
 
-    /// <summary>The node cannot become part of the cluster that it found; it must not go on.</summary>
+    /// <summary>If set, the reason why this node cannot join the cluster that it found. The node must stop.</summary>
     public string? Fatal { get; private set; }
 
     private long OwnAttempts => Record?.OwnAttempts ?? 0;
 
     private MemberOf Self => new(options.Self, options.Incarnation);
 
-    /// <summary>Where a node is reached, as this node was told or found out.</summary>
+    /// <summary>Records a configured or discovered node address.</summary>
     public void Know(PeerAddress address) => addresses[address.Node] = address;
 
-    /// <summary>The disk under which a node was heard last; null when it was not heard yet.</summary>
+    /// <summary>Returns the last incarnation seen for a node; null if the node has not made contact.</summary>
     public Guid? DiskOf(NodeId node) => others.TryGetValue(node, out Seen seen) ? seen.View.Incarnation : null;
 
     /// <summary>
-    /// Takes in what another node says of itself, and goes on from there. Views of one node may be late and repeated, but one of an older disk never
-    /// comes after one of a newer disk: links of the older are gone before the newer is let in.
+    /// Processes another node's view. Views may be late or duplicated. A view from an older incarnation never follows one from a newer
+    /// incarnation, because the old connections close before the new one is admitted.
     /// </summary>
-    /// <param name="now">Monotonic.</param>
+    /// <param name="now">The monotonic time.</param>
     public void Observe(FormationView view, TimeSpan now)
     {
         if (view.Node == options.Self)
         {
-            return; // this node found itself, or there are two of the name, which the transport says
+            return; // This node discovered itself, or its id is duplicated, which the transport reports.
         }
 
         others[view.Node] = new Seen(view, now);
@@ -88,7 +90,7 @@ public sealed partial class FormationMachine
         Advance(now);
     }
 
-    /// <summary>Goes on with what is known; call it now and then, because nodes stop being heard without a message.</summary>
+    /// <summary>Re-evaluates the state. Call it periodically, because no message signals that a node has become unresponsive.</summary>
     public void Advance(TimeSpan now)
     {
         if (Record is null or { IsDecided: false })
@@ -97,7 +99,7 @@ public sealed partial class FormationMachine
         }
     }
 
-    /// <summary>The cluster took this disk as a learner.</summary>
+    /// <summary>Records that the cluster added this incarnation as a learner.</summary>
     public void Joined()
     {
         Invariant.Check(Record?.Stage == FormationStage.Joining, "only a node that is joining has joined");
@@ -137,7 +139,8 @@ public sealed partial class FormationMachine
         }
         else if (IsMember(theirs.Genesis, Self))
         {
-            // Every member held it on its disk before it was decided, so no record at all means that this disk lost it, and maybe its votes.
+            // Every member persisted the proposal before the decision, so a missing record means that this disk lost data, possibly
+            // including its votes.
             if (Record is null)
             {
                 Fatal =
@@ -163,7 +166,7 @@ public sealed partial class FormationMachine
         }
     }
 
-    /// <summary>Whether the acceptance held here, if any, can never be decided.</summary>
+    /// <summary>Returns true if the proposal accepted here, if any, can never be decided.</summary>
     private bool MayLeaveFor(FormationView decided) =>
         Record is null or { Stage: FormationStage.Released } || IsMine(Record.Proposal) || IsMember(Record.Genesis, new MemberOf(decided.Node, decided.Incarnation));
 
@@ -181,12 +184,12 @@ public sealed partial class FormationMachine
         NodeId[] named = [.. Members(genesis).Select(member => member.Node).Order()];
         if (!IsMember(genesis, Self))
         {
-            return; // an older disk of this node is meant, or this node came too late for the set; it will join
+            return; // The proposal names an older incarnation, or this node arrived too late. It will join later.
         }
 
         if (named[0] != theirs.Proposal.Coordinator)
         {
-            return; // no honest program proposes that
+            return; // A correct coordinator never proposes this.
         }
 
         if (options.ClusterId is { } given && given != genesis.ClusterId)
@@ -225,7 +228,7 @@ public sealed partial class FormationMachine
         FormationProposal other = theirs.Proposal;
         if (mine.Coordinator == other.Coordinator && mine.Incarnation == other.Incarnation)
         {
-            return other.Attempt > mine.Attempt; // it has moved on; an older attempt is a late message
+            return other.Attempt > mine.Attempt; // A later attempt replaces the proposal; an earlier one is a late message.
         }
 
         if (Record.Stage == FormationStage.Released)

@@ -5,35 +5,35 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Consensus.Formation;
 
-/// <summary>How far a node has come. Numbers are part of the file and of the messages.</summary>
+/// <summary>A node's progress in cluster formation. The numbers are part of the file and message formats.</summary>
 public enum FormationStage : byte
 {
-    /// <summary>The genesis is accepted here. Its coordinator alone may decide it, once every member has accepted.</summary>
+    /// <summary>This node has accepted the genesis. Only the coordinator may decide it, once every member has accepted.</summary>
     Accepted = 1,
 
-    /// <summary>It was accepted here and can never be decided; kept so that the node is known never to have voted.</summary>
+    /// <summary>The accepted proposal can never be decided. The record is kept as proof that the node has never voted.</summary>
     Released = 2,
 
-    /// <summary>Decided, and this node is a member of it: final.</summary>
+    /// <summary>The genesis is decided and includes this node. A final stage.</summary>
     Formed = 3,
 
-    /// <summary>The cluster formed without this disk, which is to join it.</summary>
+    /// <summary>The cluster formed without this incarnation, which must join it.</summary>
     Joining = 4,
 
-    /// <summary>The cluster took this disk as a learner: final.</summary>
+    /// <summary>The cluster added this incarnation as a learner. A final stage.</summary>
     Joined = 5,
 }
 
-/// <summary>Who proposed a genesis, and in which of its attempts.</summary>
-/// <param name="Attempt">Counts the coordinator's proposals from 1, so that an old message of it is known as old.</param>
-/// <param name="Id">Drawn for each proposal.</param>
+/// <summary>Identifies a genesis proposal by its coordinator and attempt.</summary>
+/// <param name="Attempt">Numbers the coordinator's proposals from 1, so that stale messages can be detected.</param>
+/// <param name="Id">A unique id generated for each proposal.</param>
 public sealed record FormationProposal(NodeId Coordinator, Guid Incarnation, long Attempt, Guid Id);
 
-/// <summary>What a node keeps of formation on its disk. It is durable before anybody hears of it.</summary>
-/// <param name="OwnAttempts">Proposals that this node itself has made.</param>
+/// <summary>A node's persisted formation state. It is durable before it is sent to any other node.</summary>
+/// <param name="OwnAttempts">The number of proposals that this node has created.</param>
 public sealed record FormationRecord(FormationStage Stage, FormationProposal Proposal, Genesis Genesis, long OwnAttempts)
 {
-    /// <summary>The cluster exists, with or without this disk.</summary>
+    /// <summary>True if the cluster exists, with or without this incarnation.</summary>
     public bool IsDecided => Stage is FormationStage.Formed or FormationStage.Joining or FormationStage.Joined;
 
     internal void Write(IBufferWriter<byte> to)
@@ -49,7 +49,7 @@ public sealed record FormationRecord(FormationStage Stage, FormationProposal Pro
         to.WriteBlob(genesis.WrittenSpan);
     }
 
-    /// <summary>Null when the bytes are not a record; the reader is broken then.</summary>
+    /// <summary>Reads a record. If it is malformed, marks the reader as broken and returns null.</summary>
     internal static FormationRecord? Read(ref FieldReader from)
     {
         FormationStage stage = (FormationStage)from.ReadByte();
@@ -65,6 +65,6 @@ public sealed record FormationRecord(FormationStage Stage, FormationProposal Pro
         return new FormationRecord(stage, proposal, genesis.Value, ownAttempts);
     }
 
-    /// <summary>More than a genesis of the most members with the longest names.</summary>
+    /// <summary>An upper bound on the size of a genesis with the most members and the longest names.</summary>
     internal const int MaxGenesisBytes = 64 << 10;
 }

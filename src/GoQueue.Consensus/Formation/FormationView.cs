@@ -6,11 +6,12 @@ using GoQueue.Core.Fields;
 namespace GoQueue.Consensus.Formation;
 
 /// <summary>
-/// What a node says of itself while clusters form: the only message of the protocol, asked for and told. A coordinator's view with its own accepted
-/// genesis is its proposal; a member's view with that genesis is its consent; any view with a decided one is the news of it.
+/// A node's formation state. It is the protocol's only message, used as both request and response. A coordinator's view with its own
+/// accepted genesis is a proposal. A member's view with that genesis is an acceptance. Any view with a decided genesis announces the
+/// decision.
 /// </summary>
-/// <param name="Host">Under which others should reach the node; empty when it leaves that to them.</param>
-/// <param name="Record">Null while nothing was accepted.</param>
+/// <param name="Host">The advertised host; empty if other nodes should use the address that they know.</param>
+/// <param name="Record">Null until the node accepts a proposal.</param>
 public sealed record FormationView(NodeId Node, Guid Incarnation, string Host, int Port, long OwnAttempts, FormationRecord? Record)
 {
     private const byte Version = 1;
@@ -30,7 +31,7 @@ public sealed record FormationView(NodeId Node, Guid Incarnation, string Host, i
         return SharedBuffer.CopyOf(to.WrittenSpan);
     }
 
-    /// <summary>Codes: MalformedRequest.</summary>
+    /// <summary>Parses a view. Invalid input yields <c>MalformedRequest</c>.</summary>
     public static Result<FormationView> Decode(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);

@@ -2,12 +2,12 @@ using GoQueue.Core.Peers;
 
 namespace GoQueue.Consensus.Formation;
 
-/// <summary>Finds nodes by a name: resolves it, and asks whoever answers at its addresses for its node id.</summary>
+/// <summary>Discovers nodes by resolving a name and querying each address for its node id.</summary>
 public interface IPeerFinder
 {
     /// <summary>
-    /// Who is there now, this node included when it is found; empty when the name does not resolve (yet). Asked again and again until a cluster is
-    /// formed. Does not throw but for cancelling.
+    /// Returns the nodes currently found, possibly including this one; empty if the name does not resolve yet. Polled until a cluster
+    /// forms. Throws only on cancellation.
     /// </summary>
     ValueTask<IReadOnlyList<PeerAddress>> FindAsync(CancellationToken cancellationToken);
 }

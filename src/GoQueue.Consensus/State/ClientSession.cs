@@ -1,9 +1,11 @@
 namespace GoQueue.Consensus.State;
 
-/// <summary>Which numbers of one proposer were applied: all below the floor are settled, and those above it by name.</summary>
+/// <summary>
+/// Tracks the applied sequence numbers of one proposer. All numbers below the floor are settled; the rest are listed individually.
+/// </summary>
 internal sealed class ClientSession(long boot, long floor, IEnumerable<long> applied)
 {
-    /// <summary>Numbers that a proposer may have open at once; the envelope is refused beyond.</summary>
+    /// <summary>The maximum range of outstanding sequence numbers per proposer. An envelope that exceeds it is rejected.</summary>
     public const int MaxOpen = 1 << 16;
 
     private readonly SortedSet<long> applied = [.. applied];
@@ -12,7 +14,7 @@ internal sealed class ClientSession(long boot, long floor, IEnumerable<long> app
 
     public long Floor { get; private set; } = floor;
 
-    /// <summary>In order.</summary>
+    /// <summary>The applied sequence numbers at or above the floor, in ascending order.</summary>
     public IReadOnlyCollection<long> Applied => applied;
 
     /// <summary>Index of the last entry of this proposer.</summary>
@@ -20,7 +22,7 @@ internal sealed class ClientSession(long boot, long floor, IEnumerable<long> app
 
     public bool Contains(long sequence) => sequence < Floor || applied.Contains(sequence);
 
-    /// <summary>False when it was applied before.</summary>
+    /// <summary>Records a sequence number. Returns false for a duplicate.</summary>
     public bool TryAdd(long sequence, long newFloor)
     {
         if (Contains(sequence))

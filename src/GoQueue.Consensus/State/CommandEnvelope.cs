@@ -7,13 +7,13 @@ using GoQueue.Metadata.Commands;
 namespace GoQueue.Consensus.State;
 
 /// <summary>
-/// Who proposed a command and its number there: the payload of a command entry. The same command may be in the log more than once, because a proposer that
-/// does not know what became of it proposes it again; it is applied once.
+/// Identifies the proposer and sequence number in the payload of a command entry. A proposer retries when the outcome is unknown, so a
+/// command may appear in the log several times; it is applied once.
 /// </summary>
 /// <param name="Client">Incarnation of the proposing node.</param>
-/// <param name="Boot">Which start of that node: numbers begin anew with each.</param>
-/// <param name="Sequence">1 or more; never used for another command of that boot.</param>
-/// <param name="Floor">The proposer waits for nothing below this number any more.</param>
+/// <param name="Boot">The node's boot counter. Sequence numbers restart with each boot.</param>
+/// <param name="Sequence">The sequence number: at least 1 and unique within the boot.</param>
+/// <param name="Floor">The lowest sequence number that the proposer still waits for.</param>
 internal readonly record struct CommandEnvelope(Guid Client, long Boot, long Sequence, long Floor)
 {
     public const int Size = 16 + 8 + 8 + 8;
@@ -29,7 +29,7 @@ internal readonly record struct CommandEnvelope(Guid Client, long Boot, long Seq
         return to.WrittenMemory;
     }
 
-    /// <summary>Who and which, without a look at the command; null when it is too short for that.</summary>
+    /// <summary>Reads the envelope without parsing the command. Returns null if the payload is too short.</summary>
     public static CommandEnvelope? TryReadHead(ReadOnlySpan<byte> payload)
     {
         FieldReader from = new(payload);
@@ -37,7 +37,7 @@ internal readonly record struct CommandEnvelope(Guid Client, long Boot, long Seq
         return from.IsBroken ? null : envelope;
     }
 
-    /// <summary>Reads the whole payload. The command may still be refused by its own rules.</summary>
+    /// <summary>Reads the envelope and the command. The command may still fail its own validation.</summary>
     public static Result<(CommandEnvelope Envelope, MetadataCommand Command)> Read(ReadOnlySpan<byte> payload)
     {
         FieldReader from = new(payload);

@@ -8,12 +8,14 @@ using GoQueue.Metadata.Commands;
 namespace GoQueue.Consensus.State;
 
 /// <summary>
-/// What the entries are applied to: the metadata, and which proposals it holds already. The same entries give the same state on every member; the
-/// second part belongs to it as much as the first, because a member that forgot it would apply a repeated proposal twice.
+/// The replicated state machine: the metadata and the sessions that deduplicate proposals. The same entries produce the same state on every
+/// member. Sessions are part of that state because a member that lost them would apply a retried proposal twice.
 /// </summary>
 internal sealed class ReplicatedState
 {
-    /// <summary>Proposers remembered; beyond, the one that was silent for the most entries is forgotten. One per disk that ever proposed.</summary>
+    /// <summary>
+    /// The maximum number of sessions, one per proposing incarnation. Beyond it, the session with the oldest last entry is evicted.
+    /// </summary>
     private const int MaxSessions = 1000;
 
     private const int SmallestSession = 16 + 8 + 8 + 8 + 4;
@@ -23,20 +25,20 @@ internal sealed class ReplicatedState
 
     public MetadataImage Image => metadata.Image;
 
-    /// <summary>Applied up to this entry.</summary>
+    /// <summary>The index of the last applied entry.</summary>
     public long AppliedIndex { get; private set; }
 
-    /// <summary>The highest start of that proposer that was seen; 0 for none.</summary>
+    /// <summary>Returns the highest boot counter seen for the proposer; 0 if none.</summary>
     public long LastBootOf(Guid client) => sessions.TryGetValue(client, out ClientSession? session) ? session.Boot : 0;
 
-    /// <summary>True when that proposal took its place in the order before.</summary>
+    /// <summary>Returns true if the proposal has already been applied.</summary>
     public bool IsApplied(Guid client, long boot, long sequence) =>
         sessions.TryGetValue(client, out ClientSession? session) && (session.Boot > boot || (session.Boot == boot && session.Contains(sequence)));
 
-    /// <summary>An entry without a command: only the position moves.</summary>
+    /// <summary>Advances the applied index over an entry without a command.</summary>
     public void Skip(long index) => Advance(index);
 
-    /// <summary>Null when the proposal was applied at an earlier entry; nothing changes then.</summary>
+    /// <summary>Applies a command. Returns null and changes nothing if it is a duplicate.</summary>
     public MetadataOutcome? Apply(in CommandEnvelope envelope, MetadataCommand command, long index)
     {
         Advance(index);
@@ -56,7 +58,7 @@ internal sealed class ReplicatedState
         return metadata.Apply(command, index - 1);
     }
 
-    /// <summary>The part besides the image, for a snapshot; small.</summary>
+    /// <summary>Serializes the sessions, the small part of a snapshot that is not in the image.</summary>
     public byte[] WriteSessions()
     {
         ArrayBufferWriter<byte> to = new();
@@ -77,7 +79,7 @@ internal sealed class ReplicatedState
         return to.WrittenSpan.ToArray();
     }
 
-    /// <summary>The state part of a snapshot. Runs beside the loop: both parts are immutable.</summary>
+    /// <summary>Serializes the state for a snapshot. Safe to run concurrently with the loop, because both inputs are immutable.</summary>
     public static byte[] WriteSnapshot(ReadOnlySpan<byte> sessions, MetadataImage image)
     {
         ArrayBufferWriter<byte> to = new();
@@ -86,7 +88,9 @@ internal sealed class ReplicatedState
         return to.WrittenSpan.ToArray();
     }
 
-    /// <summary>Codes: CorruptLog for damage, UnsupportedBatchVersion for a snapshot of a newer program.</summary>
+    /// <summary>
+    /// Restores the state from a snapshot. Errors: <c>CorruptLog</c> for corruption, <c>UnsupportedBatchVersion</c> for a newer format.
+    /// </summary>
     public static Result<ReplicatedState> ReadSnapshot(ReadOnlySpan<byte> bytes, long index)
     {
         FieldReader from = new(bytes);

@@ -4,8 +4,8 @@ using GoQueue.Consensus.Core;
 namespace GoQueue.Consensus.Storage;
 
 /// <summary>
-/// The record value of an entry in the log (docs/internals/raft-log.md): format, kind, term, index, payload. Term and index stand in the batch header too, but
-/// outside its checksum; here they are inside.
+/// Encodes a Raft entry as a record value: format, kind, term, index, payload (docs/internals/raft-log.md). The batch header also has the
+/// term and index, but its checksum does not cover them there.
 /// </summary>
 internal static class EntryRecord
 {
@@ -22,7 +22,7 @@ internal static class EntryRecord
         entry.Payload.Span.CopyTo(to[HeaderSize..]);
     }
 
-    /// <summary>False when it is no entry of this format, or not the one that belongs there.</summary>
+    /// <summary>Parses an entry. Returns false if it is malformed or does not have the expected index and term.</summary>
     public static bool TryRead(ReadOnlySpan<byte> value, long index, long term, out RaftEntry entry)
     {
         entry = default;
@@ -44,6 +44,6 @@ internal static class EntryRecord
         return isSound;
     }
 
-    /// <summary>True when it is of a format that only a newer program knows.</summary>
+    /// <summary>Returns true if the entry has a newer format version than this program supports.</summary>
     public static bool IsNewer(ReadOnlySpan<byte> value) => value.Length > 0 && value[0] > Format;
 }

@@ -6,17 +6,19 @@ using GoQueue.Storage.Directories;
 
 namespace GoQueue.Consensus.Storage;
 
-/// <summary>What the file says.</summary>
-/// <param name="Commit">Entries up to it were decided when this was written; a hint.</param>
-/// <param name="Boot">Which start of the node wrote it.</param>
+/// <summary>The contents of the hard state file.</summary>
+/// <param name="Commit">The commit index when the file was written. Only a hint.</param>
+/// <param name="Boot">The node's boot counter when the file was written.</param>
 /// <param name="Cluster">CRC-32C of the cluster id, so that a directory is not used for another cluster.</param>
-/// <param name="IsVoteLost">An earlier file could not be read: what this member promised before is not known, and it never votes again.</param>
+/// <param name="IsVoteLost">
+/// True if an earlier file was unreadable. The member's past votes are then unknown, so it never votes again.
+/// </param>
 internal readonly record struct StoredHardState(HardState State, long Commit, long Boot, uint Cluster, bool IsVoteLost);
 
 /// <summary>
-/// Term and vote, in two copies 4 KiB apart (docs/internals/raft-log.md). Every save writes and flushes one copy, then the other. A crash between
-/// spoils at most the one being written, and nobody was told of the new state before both stood; damage of one copy later leaves the other. The
-/// file never changes its length, so a save needs no room.
+/// Stores the term and vote in two copies, 4 KiB apart (docs/internals/raft-log.md). Each save writes and flushes one copy, then the other.
+/// A crash corrupts at most the copy being written, and peers see the new state only after both are durable. If one copy is corrupted
+/// later, the other remains. The file has a fixed length, so a save needs no free disk space.
 /// </summary>
 internal sealed class HardStateFile : IDisposable
 {
@@ -51,8 +53,10 @@ internal sealed class HardStateFile : IDisposable
         this.sequence = sequence;
     }
 
-    /// <summary>Null when the file is missing, or neither copy can be read: then nobody knows what this member promised.</summary>
-    /// <exception cref="NewerFormatException">A sound copy is of a later version.</exception>
+    /// <summary>
+    /// Opens the file. Returns null if it is missing or both copies are unreadable; the member's past votes are then unknown.
+    /// </summary>
+    /// <exception cref="NewerFormatException">An intact copy has a newer format version.</exception>
     public static HardStateFile? TryOpen(ILogDirectory directory, out StoredHardState stored)
     {
         stored = default;
@@ -91,7 +95,7 @@ internal sealed class HardStateFile : IDisposable
         return null;
     }
 
-    /// <summary>A new file, durable when it returns; one that cannot be read is replaced.</summary>
+    /// <summary>Durably creates the file, replacing an unreadable one.</summary>
     public static HardStateFile Create(ILogDirectory directory, in StoredHardState first)
     {
         directory.Delete(TemporaryName);
@@ -109,7 +113,7 @@ internal sealed class HardStateFile : IDisposable
         return new HardStateFile(directory.Open(FileName, writable: true), 1);
     }
 
-    /// <summary>Durable when it returns.</summary>
+    /// <summary>Writes and flushes both copies.</summary>
     public void Save(in StoredHardState state)
     {
         sequence++;

@@ -5,14 +5,14 @@ using GoQueue.Storage.Directories;
 namespace GoQueue.Consensus.Storage;
 
 /// <summary>
-/// The directories of the log, <c>log-{20 digits}</c>, named by the entry behind which each begins. There is one, but for a moment while a snapshot from
-/// the leader replaces the whole log: a new directory is the only way to leave no trace of the old entries.
+/// Manages the log directories, <c>log-{20 digits}</c>, each named by the index after which it starts. There is normally one. Installing a
+/// snapshot from the leader briefly adds a second, because only a new directory leaves no trace of the old entries.
 /// </summary>
 internal static class LogGenerations
 {
     public const string Prefix = "log-";
 
-    /// <summary>Ascending.</summary>
+    /// <summary>Returns the base indexes of the log directories in ascending order.</summary>
     public static List<long> Find(ILogDirectory directory)
     {
         List<long> found = [];
@@ -30,7 +30,7 @@ internal static class LogGenerations
     public static PartitionLog Open(ILogDirectory directory, Guid incarnation, PartitionLogOptions options, long behind, UnixMillis now) =>
         PartitionLog.Open(directory.Subdirectory(NumberedName.Of(Prefix, behind)), LogIdentity.OfMetadata(incarnation), options with { FirstOffset = new Offset(behind) }, now);
 
-    /// <summary>An empty log behind an entry; its directory is durable when it returns. What is left of an earlier try goes first.</summary>
+    /// <summary>Durably creates an empty log that starts after the given index. First deletes any remains of an earlier attempt.</summary>
     public static PartitionLog Create(ILogDirectory directory, Guid incarnation, PartitionLogOptions options, long behind, UnixMillis now)
     {
         PartitionLog.Delete(directory, NumberedName.Of(Prefix, behind));

@@ -5,10 +5,11 @@ using GoQueue.Storage.Directories;
 namespace GoQueue.Consensus.Storage;
 
 /// <summary>
-/// Keeps apart this program and the one before Raft, which no release had. Its metadata, a partition log right in the directory, is refused by name: beginning an empty cluster
-/// beside it would be taken for a loss. And it is kept out of directories of ours. It would look for a partition log right there, find none, and begin an empty cluster on top of
-/// this one's data. So a flush checkpoint (docs/internals/checkpoint.md) of a version that it does not know stands where it looks first: it refuses the start by
-/// name and changes nothing. Nobody else reads the file.
+/// Guards against mixing this format with the unreleased pre-Raft format, which kept a partition log directly in the directory.
+/// This program rejects such a directory explicitly, because starting an empty cluster there would look like data loss.
+/// The old program would find no partition log in a current directory and start an empty cluster on top of its data. To prevent that, this
+/// class writes a flush checkpoint (docs/internals/checkpoint.md) with an unknown version. The old program reads it first and fails without
+/// changing anything. The file has no other use.
 /// </summary>
 internal static class OldProgramGuard
 {
@@ -19,7 +20,7 @@ internal static class OldProgramGuard
     private const byte NewerVersion = 255;
     private const byte CheckpointKind = 1;
 
-    /// <exception cref="MetadataLogUnusableException">The program before Raft wrote here; nothing was changed.</exception>
+    /// <exception cref="MetadataLogUnusableException">The directory has the pre-Raft format. Nothing was changed.</exception>
     public static void RefuseItsFiles(ILogDirectory directory)
     {
         if (directory.List().Any(static entry => !entry.IsDirectory && entry.Name.EndsWith(".log", StringComparison.Ordinal)))
@@ -30,7 +31,7 @@ internal static class OldProgramGuard
         }
     }
 
-    /// <summary>Durable when it returns, if it was not there before.</summary>
+    /// <summary>Durably creates the guard file if it does not exist.</summary>
     public static void Place(ILogDirectory directory)
     {
         if (directory.Exists(FileName))

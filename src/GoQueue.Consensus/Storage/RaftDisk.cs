@@ -7,8 +7,8 @@ using GoQueue.Storage.Directories;
 namespace GoQueue.Consensus.Storage;
 
 /// <summary>
-/// What a member has on its disk: hard state, snapshots, and the entries in a partition log, one batch with one record each, the entry of index i at
-/// offset i - 1. Used by the loop only, but for <see cref="SaveSnapshot"/>.
+/// A member's storage: hard state, snapshots and entries. Entries are kept in a partition log as single-record batches, with index i at
+/// offset i - 1. Only the loop uses this class, except for <see cref="SaveSnapshot"/>.
 /// </summary>
 internal sealed class RaftDisk : IDisposable
 {
@@ -21,7 +21,7 @@ internal sealed class RaftDisk : IDisposable
     private PartitionLog log;
     private readonly StoredHardState first;
     private long boot;
-    private long? owedCut; // entries from here on were taken back while there was no room to cut the log; nothing counts on them
+    private long? owedCut; // The start of a truncation deferred by a full disk. Entries from here on are logically removed.
 
     public RaftDisk(ILogDirectory directory, Guid incarnation, RaftOptions options, HardStateFile hardState, in StoredHardState stored, PartitionLog log)
     {
@@ -34,13 +34,13 @@ internal sealed class RaftDisk : IDisposable
         boot = stored.Boot;
     }
 
-    /// <summary>The log let us down; nothing more is written before the next start.</summary>
+    /// <summary>True if the underlying log has failed. Nothing more is written until a restart.</summary>
     public bool IsFailed => log.IsFailed;
 
-    /// <summary>Index of the last entry written and not taken back.</summary>
+    /// <summary>The index of the last entry written, excluding entries with a pending truncation.</summary>
     public long LastIndex => owedCut is { } from ? from - 1 : log.EndOffset.Value;
 
-    /// <summary>Durable when it returns, unless a deliberate bug says otherwise.</summary>
+    /// <summary>Durably saves the hard state, unless a deliberate bug skips the flush.</summary>
     public void SaveHardState(HardState state, long commit, bool isFlushed)
     {
         StoredHardState stored = first with { State = state, Commit = commit, Boot = boot };
@@ -54,15 +54,17 @@ internal sealed class RaftDisk : IDisposable
         }
     }
 
-    /// <summary>Notes a start of the node, whose proposals count from 1 again.</summary>
+    /// <summary>Persists a new boot counter. Proposal sequence numbers restart at 1.</summary>
     public void BeginBoot(long number, HardState state, long commit)
     {
         boot = number;
         SaveHardState(state, commit, isFlushed: true);
     }
 
-    /// <summary>Writes entries behind the last one; durable after <see cref="Flush"/>.</summary>
-    /// <exception cref="DiskFullException">While the log is not failed: the entries above <see cref="LastIndex"/> are not there.</exception>
+    /// <summary>Appends entries. They are durable after <see cref="Flush"/>.</summary>
+    /// <exception cref="DiskFullException">
+    /// The disk is full. Unless the log has failed, the entries above <see cref="LastIndex"/> were not written.
+    /// </exception>
     public void Append(IReadOnlyList<RaftEntry> entries, UnixMillis now)
     {
         if (owedCut is { } from)
@@ -77,7 +79,7 @@ internal sealed class RaftDisk : IDisposable
                 batches.Add(Encode(entry, now));
             }
 
-            // A term that a truncation took every entry of still stands at the end of the list; the entries that take their place may be of an older one.
+            // A fully truncated term is still at the end of the epoch list, and the replacement entries may have an older term.
             log.ForgetEpochsAbove(new LeaderEpoch((int)entries[0].Term));
             log.Append(System.Runtime.InteropServices.CollectionsMarshal.AsSpan(batches), now);
         }
@@ -91,10 +93,12 @@ internal sealed class RaftDisk : IDisposable
     public void Flush() => log.Flush();
 
     /// <summary>
-    /// Takes back the entries from <paramref name="index"/> on. Without room they stay in the log and are cut before the next one is appended; a start in between
-    /// finds them again, as it would if it had come before they were taken back: nobody was told of either.
+    /// Removes the entries from <paramref name="index"/> on. On a full disk, they stay in the file until the next append. A restart in
+    /// between restores them, which is safe because no peer has observed the truncation.
     /// </summary>
-    /// <exception cref="DiskFullException">No room to cut the log. They are taken back all the same, as far as <see cref="LastIndex"/> goes.</exception>
+    /// <exception cref="DiskFullException">
+    /// The disk is too full to truncate the log. <see cref="LastIndex"/> excludes the entries anyway.
+    /// </exception>
     public void TruncateFrom(long index)
     {
         owedCut = Math.Min(index, owedCut ?? index);
@@ -102,10 +106,10 @@ internal sealed class RaftDisk : IDisposable
         owedCut = null;
     }
 
-    /// <summary>Makes a snapshot durable. May run beside everything else.</summary>
+    /// <summary>Durably saves a snapshot. May run concurrently with all other methods.</summary>
     public void SaveSnapshot(RaftSnapshot snapshot) => SnapshotFiles.Save(directory, snapshot, ".own.tmp");
 
-    /// <summary>Lets go of what no kept snapshot needs. Whole segments only.</summary>
+    /// <summary>Deletes whole segments that no retained snapshot needs.</summary>
     public void Compact(long upTo, UnixMillis now)
     {
         log.ApplyRetention(retentionMillis: -1, retentionBytes: 0, notBeyond: new Offset(upTo), now);
@@ -113,10 +117,13 @@ internal sealed class RaftDisk : IDisposable
     }
 
     /// <summary>
-    /// Begins anew behind a snapshot from the leader. In this order: the snapshot durable; a new log behind it; the old log deleted. A start after a crash in
-    /// between finds the snapshot, sees that the log does not reach it, and goes on from there.
+    /// Replaces the log with a snapshot from the leader: saves the snapshot durably, creates a new log after it, then deletes the old log.
+    /// After a crash in between, recovery sees that the log does not reach the snapshot and continues from the snapshot.
     /// </summary>
-    /// <exception cref="DiskFullException">No room; what was there is still in use, though the snapshot and an empty directory of the new log may be there already (<see cref="RaftRecovery"/>).</exception>
+    /// <exception cref="DiskFullException">
+    /// The disk is full. The old log stays in use, although the snapshot and an empty directory for the new log may already exist
+    /// (<see cref="RaftRecovery"/>).
+    /// </exception>
     public void Install(RaftSnapshot snapshot, UnixMillis now)
     {
         SnapshotFiles.Save(directory, snapshot, ".received.tmp");
@@ -128,7 +135,7 @@ internal sealed class RaftDisk : IDisposable
         SnapshotFiles.Prune(directory);
     }
 
-    /// <summary>Closes properly, so that the next start need not recover.</summary>
+    /// <summary>Closes cleanly, so that the next startup needs no recovery.</summary>
     public void Close(HardState state, long commit)
     {
         log.Close();

@@ -8,13 +8,13 @@ using Microsoft.Extensions.Logging;
 
 namespace GoQueue.Consensus.Storage;
 
-/// <summary>What a start found, and goes on from.</summary>
-/// <param name="Boot">Number of this start.</param>
+/// <summary>The state recovered at startup.</summary>
+/// <param name="Boot">The boot counter of this startup.</param>
 internal sealed record RecoveredRaft(RaftDisk Disk, RaftStart Start, ReplicatedState State, long Boot);
 
 /// <summary>
-/// Makes a member from its directory. Refuses rather than guesses: damage, a hole, a file of a newer program or another cluster's directory end the
-/// start with a sentence. What a crash left half done is finished.
+/// Recovers a member from its directory and completes operations that a crash interrupted. Startup fails with an explanation on corruption,
+/// a gap in the log, a newer file format or another cluster's directory.
 /// </summary>
 internal sealed class RaftRecovery
 {
@@ -39,8 +39,8 @@ internal sealed class RaftRecovery
 
     private uint Cluster => Crc32C.Compute(System.Text.Encoding.ASCII.GetBytes(genesis.ClusterId));
 
-    /// <exception cref="MetadataLogUnusableException">What is stored cannot be used as it is.</exception>
-    /// <exception cref="NewerFormatException">A file is of a later version; nothing was changed.</exception>
+    /// <exception cref="MetadataLogUnusableException">The stored metadata is unusable.</exception>
+    /// <exception cref="NewerFormatException">A file has a newer format version. Nothing was changed.</exception>
     /// <exception cref="IOException">The disk failed.</exception>
     public static RecoveredRaft Open(ILogDirectory directory, Genesis genesis, RaftOptions options, MemberId self, UnixMillis now, ILogger logger)
     {
@@ -67,7 +67,7 @@ internal sealed class RaftRecovery
 
             if (hardState is null && isEmpty)
             {
-                // Before anything else is there: from now on a missing file means that it was lost.
+                // Create the hard state first, so that a missing file later means that it was lost.
                 stored = new StoredHardState(default, 0, 0, Cluster, IsVoteLost: false);
                 hardState = HardStateFile.Create(directory, stored);
             }
@@ -110,7 +110,8 @@ internal sealed class RaftRecovery
     }
 
     /// <summary>
-    /// Nobody knows what this member promised. A sole voter promised nothing to anybody else and goes on; any other follows and never votes again.
+    /// Builds the hard state for a member whose past votes are unknown. A sole voter never voted for another member and continues normally.
+    /// Any other member follows but never votes again.
     /// </summary>
     private StoredHardState WithoutVote(long boot, long term, RaftConfiguration configuration)
     {
@@ -123,7 +124,7 @@ internal sealed class RaftRecovery
         return new StoredHardState(new HardState(term, null), 0, boot, Cluster, isLost);
     }
 
-    /// <summary>What was being written or deleted when the node stopped.</summary>
+    /// <summary>Removes files that were being written or deleted when the node stopped.</summary>
     private void Sweep()
     {
         foreach (LogDirectoryEntry entry in directory.List())
@@ -161,7 +162,10 @@ internal sealed class RaftRecovery
             : throw Unusable(error.Detail);
     }
 
-    /// <summary>The log in use, when it goes on from the snapshot; else a new one behind it (see <see cref="RaftDisk.Install"/>).</summary>
+    /// <summary>
+    /// Opens the current log if it continues from the snapshot; otherwise creates a new log after the snapshot (see
+    /// <see cref="RaftDisk.Install"/>).
+    /// </summary>
     private PartitionLog OpenLog(RaftSnapshot? snapshot)
     {
         List<long> generations = LogGenerations.Find(directory);
@@ -200,9 +204,11 @@ internal sealed class RaftRecovery
     }
 
     /// <summary>
-    /// An older log, when all newer ones are empty and this one reaches beyond the snapshot: it was still in use. 1. A snapshot from the leader was saved, and there was
-    /// no room for the new log behind it; 2. the member went on with the old log, and acknowledged entries above the snapshot; 3. it starts again. The new directory
-    /// is there, and holds nothing. (Where the old log was given up indeed, its entries above the snapshot are as they were before: they may be there again.)
+    /// Opens an older log if it extends beyond the snapshot. If all newer logs are empty, such a log was still in use:
+    /// 1. A snapshot from the leader was saved, but the disk was too full to create the new log.
+    /// 2. The member continued with the old log and acknowledged entries after the snapshot.
+    /// 3. The member restarts and finds the new directory empty.
+    /// If the old log really was abandoned, its entries after the snapshot are unchanged and safe to restore.
     /// </summary>
     private PartitionLog? TryOpenOlder(long behind, RaftSnapshot snapshot)
     {
@@ -252,7 +258,7 @@ internal sealed class RaftRecovery
             return true;
         }
 
-        // The epoch list says the term of every entry that the log holds.
+        // The epoch list gives the term of every entry in the log.
         return log.EndOffset.Value >= snapshot.Index && log.Epochs.EpochAt(new Offset(snapshot.Index - 1)).Value == snapshot.Term;
     }
 

@@ -5,15 +5,19 @@ using GoQueue.Storage.Directories;
 
 namespace GoQueue.Consensus.Storage;
 
-/// <summary>Snapshots of the replicated state, one file each, named by the last entry they stand for. The newest two are kept: one may turn out to be damaged.</summary>
+/// <summary>
+/// Stores snapshots of the replicated state, one per file, named by the last index covered. The newest two are kept in case one is corrupt.
+/// </summary>
 internal static class SnapshotFiles
 {
     public const string Prefix = "snapshot-";
 
     private const int Kept = 2;
 
-    /// <summary>Durable when it returns. The temporary name is of its own, so that one made here and one from the leader do not meet.</summary>
-    /// <exception cref="DiskFullException">No room; nothing changed.</exception>
+    /// <summary>
+    /// Durably saves a snapshot. Local and received snapshots use different temporary suffixes so that they cannot collide.
+    /// </summary>
+    /// <exception cref="DiskFullException">The disk is full. Nothing changed.</exception>
     public static void Save(ILogDirectory directory, RaftSnapshot snapshot, string temporarySuffix)
     {
         string name = NameOf(snapshot.Index);
@@ -35,7 +39,9 @@ internal static class SnapshotFiles
         directory.Sync();
     }
 
-    /// <summary>Deletes all but the newest two. Not synced: one that comes back after a crash is deleted the next time.</summary>
+    /// <summary>
+    /// Deletes all but the newest two snapshots. The directory is not synced; a file that reappears after a crash is deleted next time.
+    /// </summary>
     public static void Prune(ILogDirectory directory)
     {
         List<long> found = Find(directory);
@@ -45,9 +51,9 @@ internal static class SnapshotFiles
         }
     }
 
-    /// <summary>The newest sound one; null for none.</summary>
-    /// <param name="damaged">Names of newer ones that cannot be read.</param>
-    /// <exception cref="NewerFormatException">The newest is of a later version.</exception>
+    /// <summary>Returns the newest valid snapshot; null if there is none.</summary>
+    /// <param name="damaged">Receives the names of newer snapshots that are unreadable.</param>
+    /// <exception cref="NewerFormatException">The newest snapshot has a newer format version.</exception>
     public static RaftSnapshot? LoadNewest(ILogDirectory directory, List<string> damaged)
     {
         List<long> found = Find(directory);
@@ -71,7 +77,7 @@ internal static class SnapshotFiles
         return null;
     }
 
-    /// <summary>Ascending.</summary>
+    /// <summary>Returns the indexes of the stored snapshots in ascending order.</summary>
     public static List<long> Find(ILogDirectory directory)
     {
         List<long> found = [];
@@ -98,7 +104,7 @@ internal static class SnapshotFiles
     }
 }
 
-/// <summary>A prefix and 20 digits, so that names sort as their numbers do.</summary>
+/// <summary>File names with a prefix and 20 digits, which sort in numeric order.</summary>
 internal static class NumberedName
 {
     private const int Digits = 20;

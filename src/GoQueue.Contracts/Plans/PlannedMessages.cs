@@ -1,4 +1,4 @@
-// What the generated messages have in common.
+// Adds the dry-run interfaces to the generated messages.
 namespace GoQueue.Contracts.V1;
 
 public sealed partial class RevokeKeyRequest : IPlannedRequest;

@@ -70,14 +70,14 @@ public enum ErrorCode
     SchemaIdMismatch = 161,
     SchemaMismatch = 162,
 
-    // Who may do what: 180-189.
+    // Authentication, authorization and quotas: 180-189.
     Unauthenticated = 180,
     PermissionDenied = 181,
     UnknownTenant = 182,
     QuotaExceeded = 183,
     UnknownJob = 190,
 
-    // Requests worth repeating as they are: 200-299.
+    // Requests that can be retried unchanged: 200-299.
     Overloaded = 200,
     NotLeader = 201,
     OffsetNotAvailable = 202,
@@ -85,7 +85,7 @@ public enum ErrorCode
     DiskFull = 204,
     MetadataUnavailable = 205,
     Timeout = 206,
-    Unreachable = 207, // a server says it only of another node
+    Unreachable = 207, // A server returns this only about another node.
     NotEnoughReplicas = 208,
     FencedLeaderEpoch = 209,
     UnknownLeaderEpoch = 210,
@@ -93,11 +93,11 @@ public enum ErrorCode
     NotController = 212,
     ConcurrentTransactions = 213,
 
-    // The outcome of a write is unknown; safe to repeat with an idempotent producer: 300-319.
+    // The outcome of a write is unknown; safe to retry with an idempotent producer: 300-319.
     OutcomeUnknown = 300,
     NotEnoughReplicasAfterAppend = 301,
 
-    // Something here is broken: 400-499.
+    // Server-side failures: 400-499.
     StorageFailure = 400,
     CorruptLog = 401,
     Internal = 499,

@@ -41,7 +41,7 @@ public static class FieldWriter
         to.Advance(sizeof(long));
     }
 
-    /// <summary>Reads a 16-byte GUID in the byte order of its text form.</summary>
+    /// <summary>Writes a 16-byte GUID in the byte order of its text form.</summary>
     public static void WriteGuid(this IBufferWriter<byte> to, Guid value)
     {
         bool fits = value.TryWriteBytes(to.GetSpan(16), bigEndian: true, out int written);

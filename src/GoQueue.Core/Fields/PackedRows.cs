@@ -13,7 +13,7 @@ public static class PackedRows
     private const int MinWidth = 16;
     private const int MaxWidth = 64;
 
-    /// <summary>The width, and a bit for each byte of a row that is kept.</summary>
+    /// <summary>The header size: the row width and a bit mask of the stored bytes.</summary>
     private const int HeadBytes = 1 + sizeof(ulong);
 
     /// <summary>Returns the buffer size required to pack the given number of bytes.</summary>
@@ -37,7 +37,7 @@ public static class PackedRows
         int at = HeadBytes + width;
         while (TakeColumn(ref kept, out int start, out int length))
         {
-            // Eight bytes are copied where there are so many, and the next row overwrites what is too much.
+            // Copy eight bytes whenever that many remain; the next row overwrites the excess.
             int from = start;
             for (; from <= rows.Length - sizeof(ulong); from += width, at += length)
             {
@@ -91,7 +91,7 @@ public static class PackedRows
         return rows;
     }
 
-    /// <summary>A bit for each byte in which some row differs from the first.</summary>
+    /// <summary>Returns a mask of the byte positions in which any row differs from the first.</summary>
     private static ulong Differing(ReadOnlySpan<byte> rows, int width)
     {
         ulong differing = 0;
@@ -111,7 +111,7 @@ public static class PackedRows
         return differing;
     }
 
-    /// <summary>The first kept bytes that stand side by side, eight at most.</summary>
+    /// <summary>Takes the first run of adjacent stored bytes, at most eight, from the mask.</summary>
     private static bool TakeColumn(ref ulong kept, out int start, out int length)
     {
         start = BitOperations.TrailingZeroCount(kept);

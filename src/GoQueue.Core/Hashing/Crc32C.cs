@@ -24,10 +24,12 @@ public static class Crc32C
     private const int FoldBytes = 256;
     private const uint ReflectedPolynomial = 0x82F63B78;
 
-    /// <summary>What moves the two halves of 128 bits by <see cref="FoldBytes"/> towards the end of the input.</summary>
+    /// <summary>
+    /// The multipliers that shift the two halves of a 128-bit value by <see cref="FoldBytes"/> towards the end of the input.
+    /// </summary>
     private static readonly Vector512<ulong> PastFold = Vector512.Create(Vector128.Create(PowerOfX((FoldBytes * 8) + 31), PowerOfX((FoldBytes * 8) - 33)));
 
-    /// <summary>What <see cref="LaneBytes"/> zero bytes turn a checksum into, by the value of each of its four bytes.</summary>
+    /// <summary>Lookup tables, one per checksum byte, that advance a checksum over <see cref="LaneBytes"/> zero bytes.</summary>
     private static readonly uint[] PastLane = BuildPastLane();
 
     /// <summary>The checksum of <paramref name="data"/>.</summary>
@@ -63,7 +65,7 @@ public static class Crc32C
         return ~crc;
     }
 
-    /// <summary>Adds each 256 bytes to the next without changing the checksum, until the last are left.</summary>
+    /// <summary>Folds each 256-byte block into the next, which preserves the checksum, until only the last block remains.</summary>
     private static uint AppendFolded(uint crc, ReadOnlySpan<Vector512<ulong>> data)
     {
         (Vector512<ulong> a, Vector512<ulong> b, Vector512<ulong> c, Vector512<ulong> d) = (data[0] ^ Vector512.CreateScalar((ulong)crc), data[1], data[2], data[3]);
@@ -88,7 +90,7 @@ public static class Crc32C
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Vector512<ulong> Fold(Vector512<ulong> sum, Vector512<ulong> by) => Pclmulqdq.V512.CarrylessMultiply(sum, by, 0x00) ^ Pclmulqdq.V512.CarrylessMultiply(sum, by, 0x11);
 
-    /// <summary>Modulo the polynomial, with its bits reflected.</summary>
+    /// <summary>Returns x to the given power, modulo the CRC polynomial and bit-reflected.</summary>
     private static ulong PowerOfX(int exponent)
     {
         uint power = 1u << 31;
@@ -108,7 +110,7 @@ public static class Crc32C
         uint third = 0;
         for (int i = 0; i < LaneWords; i++)
         {
-            // In bounds by the slice above; checked indexing would cost the gain.
+            // The slice above guarantees the bounds. Bounds checks would cancel the speedup.
             crc = BitOperations.Crc32C(crc, Unsafe.Add(ref first, i));
             second = BitOperations.Crc32C(second, Unsafe.Add(ref first, i + LaneWords));
             third = BitOperations.Crc32C(third, Unsafe.Add(ref first, i + (2 * LaneWords)));

@@ -63,7 +63,7 @@ public static class Murmur3
         }
 
         high ^= bytes.Length > 8 ? MixHigh(ReadWord(bytes[8..])) : 0;
-        low ^= MixLow(ReadWord(bytes)); // of zero it is zero
+        low ^= MixLow(ReadWord(bytes)); // Mixing zero yields zero, so an empty tail needs no check.
 
         low ^= length;
         high ^= length;
@@ -75,7 +75,7 @@ public static class Murmur3
         return (low, high + low);
     }
 
-    /// <summary>The first eight bytes, little-endian, with zeros for those that are not there. Reads that overlap save a loop and a copy.</summary>
+    /// <summary>Reads up to eight bytes as a zero-padded little-endian word. Overlapping reads avoid a loop and a copy.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ulong ReadWord(ReadOnlySpan<byte> bytes) => bytes.Length switch
     {

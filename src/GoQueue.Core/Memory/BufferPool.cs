@@ -13,17 +13,20 @@ namespace GoQueue.Core;
 /// </param>
 public sealed class BufferPool(int maxIdleBytes)
 {
-    /// <summary>There are so many sizes from one power of two to the next: a new array is at most a quarter longer than asked for.</summary>
+    /// <summary>The number of size classes per power of two. A new array is at most a quarter longer than requested.</summary>
     private const int SizesPerDoubling = 4;
     private const int SmallestBytes = 64;
 
-    /// <summary>From here to where the runtime keeps arrays apart by itself, they are made where no collection moves them.</summary>
+    /// <summary>
+    /// Arrays from this size up to the large object threshold are allocated pinned, so that the garbage collector does not move them.
+    /// </summary>
     private const int SmallestPinnedBytes = 4 << 10;
     private const int LargeObjectBytes = 85_000;
 
     private readonly Lock gate = new();
-    private readonly Stack<byte[]>[] idle = [.. Enumerable.Range(0, ClassOf(maxIdleBytes / 2)).Select(static _ => new Stack<byte[]>())]; // the last one used goes first: it may be in the processor's cache
-    private readonly long[] lastWanted = new long[ClassOf(maxIdleBytes / 2)]; // the number of the last rent of each size
+    // LIFO, because the most recently used array may still be in the CPU cache.
+    private readonly Stack<byte[]>[] idle = [.. Enumerable.Range(0, ClassOf(maxIdleBytes / 2)).Select(static _ => new Stack<byte[]>())];
+    private readonly long[] lastWanted = new long[ClassOf(maxIdleBytes / 2)]; // The sequence number of the last rent in each size class.
     private long rents;
     private long idleBytes;
 
@@ -100,7 +103,7 @@ public sealed class BufferPool(int maxIdleBytes)
         return idle[least];
     }
 
-    /// <summary>The number of the smallest size that has room: 64 is 0, then 80, 96, 112, 128, 160 and so on.</summary>
+    /// <summary>Returns the smallest size class that fits. Class 0 is 64 bytes, followed by 80, 96, 112, 128, 160 and so on.</summary>
     private static int ClassOf(int length)
     {
         if (length <= SmallestBytes)
@@ -108,7 +111,7 @@ public sealed class BufferPool(int maxIdleBytes)
             return 0;
         }
 
-        int shift = BitOperations.Log2((uint)length - 1) - 2; // the three highest bits tell the size
+        int shift = BitOperations.Log2((uint)length - 1) - 2; // The three highest bits determine the size class.
         return ((shift - 5) * SizesPerDoubling) + ((length - 1) >> shift) + 1;
     }
 

@@ -15,7 +15,7 @@ public sealed class MemoryBudget(long maxBytes, Func<long> buffers)
 {
     private readonly Lock making = new();
     private readonly Lock listing = new();
-    private readonly LinkedList<IYieldingCache> caches = new(); // those that hold something; who comes first yields first
+    private readonly LinkedList<IYieldingCache> caches = new(); // The non-empty caches, in eviction order.
     private long cached;
     private long others;
 
@@ -113,7 +113,7 @@ public sealed class MemoryBudget(long maxBytes, Func<long> buffers)
         }
     }
 
-    /// <summary>Frees an eighth more than is needed, so that not every addition comes here.</summary>
+    /// <summary>Evicts until usage is an eighth below the limits, so that not every addition triggers an eviction.</summary>
     private void MakeRoom(long bytes)
     {
         lock (making)

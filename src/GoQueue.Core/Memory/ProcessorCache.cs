@@ -13,7 +13,8 @@ public static class ProcessorCache
     {
         if (Sse.IsSupported)
         {
-            Sse.Prefetch0(Unsafe.AsPointer(ref Unsafe.AsRef(in place))); // the array may be moved meanwhile: then the hint is a useless one
+            // If the garbage collector moves the array, the hint is merely useless.
+            Sse.Prefetch0(Unsafe.AsPointer(ref Unsafe.AsRef(in place)));
         }
     }
 }

@@ -13,7 +13,7 @@ public sealed class SharedBuffer : IDisposable
     private byte[]? array;
     private int references = 1;
 
-    /// <param name="array">Of <see cref="BufferPool.OfThisProcess"/>; taken over.</param>
+    /// <param name="array">An array from <see cref="BufferPool.OfThisProcess"/>. The buffer takes ownership.</param>
     internal SharedBuffer(byte[] array, int length)
     {
         Interlocked.Add(ref held, array.Length);
@@ -108,7 +108,7 @@ public sealed class SharedBuffer : IDisposable
         array = null;
         Interlocked.Add(ref held, -bytes.Length);
 #if DEBUG
-        bytes.AsSpan().Fill(0xDB); // a use after return shows at once as a bad CRC
+        bytes.AsSpan().Fill(0xDB); // Makes a use after release show up immediately as a CRC error.
 #endif
         BufferPool.OfThisProcess.Return(bytes);
     }

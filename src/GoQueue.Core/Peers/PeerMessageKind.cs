@@ -30,7 +30,7 @@ public enum PeerMessageKind : ushort
     SegmentFetch = 201,
     CatchUp = 202,
 
-    // Requests of clients passed on to the right node: 300-399.
+    // Client requests forwarded to the responsible node: 300-399.
     ForwardedPublish = 300,
     ForwardedFetch = 301,
     ForwardedHttp = 302,

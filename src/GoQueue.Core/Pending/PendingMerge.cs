@@ -49,7 +49,7 @@ public static class PendingMerge
         }
     }
 
-    /// <summary>Of equal keys the one of the newest run is first.</summary>
+    /// <summary>Orders runs by their current key. For equal keys, the newest run is first.</summary>
     private readonly record struct Place(PendingKey Key, int Age) : IComparable<Place>
     {
         public int CompareTo(Place other) => Key.CompareTo(other.Key) is var order and not 0 ? order : Age.CompareTo(other.Age);

@@ -12,7 +12,7 @@ public static class DeliveredMessages
     /// <summary>The latest allowed due time in milliseconds. It is small enough that adding to it cannot overflow.</summary>
     public const long LatestDue = long.MaxValue / 4;
 
-    /// <summary>-1 means that there is no producer; the offset 0 is one below, and so on.</summary>
+    /// <summary>The producer id that encodes offset 0. Higher offsets count down from it; -1 means no producer.</summary>
     private const long FirstProducerId = -2;
 
     /// <summary>Marks a batch that has no producer id as a delivery batch.</summary>

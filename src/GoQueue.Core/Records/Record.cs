@@ -67,13 +67,14 @@ public readonly ref struct Record
         return new Record(isThere ? Raw[..^lastBytes] : Raw, without, Offset, Timestamp);
     }
 
-    /// <summary>The key as it is encoded, the same in every batch.</summary>
+    /// <summary>The encoded key, which does not depend on the batch.</summary>
     internal ReadOnlySpan<byte> EncodedKey => Raw[frame.ContentStart..EndOfKey];
 
-    /// <summary>The value likewise.</summary>
-    internal ReadOnlySpan<byte> EncodedValue => ValueIsNull ? [1] : Raw[EndOfKey..(frame.ValueStart + frame.ValueLength)]; // 1 is the varint of -1; a tombstone may have been made of a record with a value
+    /// <summary>The encoded value, which does not depend on the batch.</summary>
+    // 1 is the varint of -1. A record converted to a tombstone still has its value in Raw.
+    internal ReadOnlySpan<byte> EncodedValue => ValueIsNull ? [1] : Raw[EndOfKey..(frame.ValueStart + frame.ValueLength)];
 
-    /// <summary>Headers as they are encoded, without their number.</summary>
+    /// <summary>The encoded headers, without their count.</summary>
     internal ReadOnlySpan<byte> EncodedHeaders => Raw[frame.HeadersStart..];
 
     /// <summary>The encoded record, length prefix included, relative to its batch's base offset and base timestamp.</summary>

@@ -91,7 +91,7 @@ public sealed class RecordBatchBuilder : IDisposable
 
         Span<byte> record = bytes.Extend((int)bodySize + Varint.SizeOf((int)bodySize));
         int at = Varint.Write(record, (int)bodySize);
-        record[at++] = 0; // attributes of a record: none are defined
+        record[at++] = 0; // Record attributes; none are defined.
         at += Varint.Write(record[at..], timestampDelta);
         at += Varint.Write(record[at..], Count);
         at += WriteNullable(record[at..], key, keyIsNull);
@@ -263,7 +263,7 @@ public sealed class RecordBatchBuilder : IDisposable
         return at + field.Length;
     }
 
-    /// <summary>The id is the last one, so that it is the one that counts.</summary>
+    /// <summary>Writes the headers. The message id goes last, so that it overrides any header with the same key.</summary>
     private static int WriteHeaders(Span<byte> destination, ReadOnlySpan<RecordHeader> headers, ReadOnlySpan<byte> messageId)
     {
         int at = Varint.Write(destination, headers.Length + (messageId.IsEmpty ? 0 : 1));
@@ -277,7 +277,7 @@ public sealed class RecordBatchBuilder : IDisposable
 
         if (!messageId.IsEmpty)
         {
-            destination[at++] = (byte)(RecordId.HeaderKey.Length * 2); // its length as a varint
+            destination[at++] = (byte)(RecordId.HeaderKey.Length * 2); // The key length as a varint.
             RecordId.HeaderKey.CopyTo(destination[at..]);
             at += RecordId.HeaderKey.Length;
             at += WriteNullable(destination[at..], messageId, isNull: false);

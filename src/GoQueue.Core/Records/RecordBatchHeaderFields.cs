@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace GoQueue.Core.Records;
 
-/// <summary>The header fields an encoder decides; the others follow from the batch itself.</summary>
+/// <summary>The batch header fields that an encoder chooses. The others are derived from the batch.</summary>
 internal ref struct RecordBatchHeaderFields
 {
     public long BaseOffset;
@@ -20,7 +20,7 @@ internal ref struct RecordBatchHeaderFields
     {
     }
 
-    /// <summary>Writes the header before the records that stand in <paramref name="batch"/> already, the CRC last.</summary>
+    /// <summary>Writes the header in front of the records already in <paramref name="batch"/>, then computes the CRC.</summary>
     public readonly void WriteWithCrc(Span<byte> batch)
     {
         BinaryPrimitives.WriteInt64BigEndian(batch[RecordBatchLayout.BaseOffset..], BaseOffset);

@@ -28,7 +28,8 @@ public static class RecordBatchNotes
         }
 
         SharedBuffer noted = builder.Build(original.ProducerId, original.ProducerEpoch, original.BaseSequence);
-        short marks = (short)(original.Attributes & RecordBatchLayout.MessageIdsBit); // the ids count as before: this is the batch, and no copy of it
+        // This batch replaces the original, so its ids must still be deduplicated.
+        short marks = (short)(original.Attributes & RecordBatchLayout.MessageIdsBit);
         BinaryPrimitives.WriteInt16BigEndian(noted.Span[RecordBatchLayout.Attributes..], (short)(new RecordBatchHeader(noted.Span).Attributes | marks));
         BinaryPrimitives.WriteUInt32BigEndian(noted.Span[RecordBatchLayout.Crc..], Crc32C.Compute(RecordBatchHeader.CrcCovered(noted.Span)));
         return noted;

@@ -20,10 +20,13 @@ namespace GoQueue.Core.Records;
 /// </remarks>
 public readonly ref partial struct RecordBatchReader
 {
-    /// <summary>So many records before one is parsed, the processor is told where it will be if all are as long. Each length leads to the next, so without that it waits for the memory once for each.</summary>
+    /// <summary>
+    /// The prefetch distance in records, assuming equal record sizes. Each record's position depends on the previous length, so without
+    /// prefetching the CPU stalls on memory once per record.
+    /// </summary>
     private const int PrefetchedRecords = 6;
 
-    /// <summary>Of the headers that end a record, fetched along with the start of the next.</summary>
+    /// <summary>The bytes of trailing record headers to prefetch along with the start of the next record.</summary>
     private const int PrefetchedHeaderBytes = 56;
 
     private readonly ReadOnlySpan<byte> records;
@@ -107,7 +110,7 @@ public readonly ref partial struct RecordBatchReader
         return Parse(new RecordBatchHeader(batch), batch[start..]);
     }
 
-    /// <summary>Of the record that begins here, with its length.</summary>
+    /// <summary>Returns the size of the record at the start of the span, including its length prefix.</summary>
     internal static int SizeOf(ReadOnlySpan<byte> record)
     {
         Invariant.Check(Varint.TryRead(record, out int length, out int prefix), "records were checked when the batch came in");
@@ -129,7 +132,7 @@ public readonly ref partial struct RecordBatchReader
         return RecordOf(header, rest, frame);
     }
 
-    [MethodImpl(MethodImplOptions.AggressiveInlining)] // a record is large, and copying it once more would cost every reader
+    [MethodImpl(MethodImplOptions.AggressiveInlining)] // Record is a large struct; an extra copy would slow every reader.
     private static Record RecordOf(RecordBatchHeader header, ReadOnlySpan<byte> rest, scoped in RecordFrame frame)
     {
         UnixMillis timestamp = header.HasLogAppendTime

@@ -67,7 +67,7 @@ public static class RecordBatchValidator
         return error ?? CheckFreshRecords(reader, now, maxDifferenceMillis, ids);
     }
 
-    /// <summary>Structure that must hold before any other field is worth reading, and what a reader of records relies on.</summary>
+    /// <summary>Validates the size, magic and length field. All other checks and the record readers rely on these.</summary>
     internal static Error? CheckFrame(ReadOnlySpan<byte> batch)
     {
         if (batch.Length < RecordBatchLayout.HeaderSize)
@@ -155,7 +155,7 @@ public static class RecordBatchValidator
         return CheckCountFitsSize(header);
     }
 
-    /// <summary>A plain record takes seven bytes, so a count that cannot be true is refused before anyone loops over it.</summary>
+    /// <summary>Rejects an impossible record count before any loop uses it. An uncompressed record has at least seven bytes.</summary>
     private static Error? CheckCountFitsSize(RecordBatchHeader header)
     {
         long recordBytes = header.TotalSize - RecordBatchLayout.HeaderSize;
@@ -176,7 +176,8 @@ public static class RecordBatchValidator
             return new Error(ErrorCode.InvalidArgument, $"producer id {header.ProducerId} is invalid; use -1 for none");
         }
 
-        // Without a producer id the epoch and sequence mean nothing; some clients send zeros there. In a transaction the sequence may be left to the leader.
+        // Without a producer id, the epoch and sequence are ignored; some clients send zeros. In a transaction, the leader may assign the
+        // sequence.
         if (!header.ProducerId.IsNone && (header.ProducerEpoch < 0 || header.BaseSequence < (header.IsTransactional ? -1 : 0)))
         {
             return new Error(

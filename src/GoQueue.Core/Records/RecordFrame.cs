@@ -3,19 +3,19 @@ using System.Runtime.CompilerServices;
 namespace GoQueue.Core.Records;
 
 /// <summary>
-/// Where the fields of one encoded record stand. Parsing is the only code that trusts nothing: every length is compared with what is left
-/// before it is used, and a record must fill exactly the length it announces. Positions count from the record's length prefix.
+/// The field positions of one encoded record, relative to its length prefix. The parser is the only code that treats the bytes as
+/// untrusted: it checks every length against the remaining bytes and requires the record to fill its declared length exactly.
 /// </summary>
 internal struct RecordFrame
 {
-    /// <summary>The least a record takes: seven one-byte fields. Bounds the count a batch may announce.</summary>
+    /// <summary>The minimum record size: seven one-byte fields. Bounds the record count that a batch may declare.</summary>
     public const int MinSize = 7;
 
     public int Size;
     public byte Attributes;
     public long TimestampDelta;
     public int OffsetDelta;
-    public int ContentStart; // the key's length: from there on nothing depends on the batch
+    public int ContentStart; // The position of the key length. The bytes from here on do not depend on the batch.
     public int KeyStart;
     public int KeyLength;
     public int ValueStart;
@@ -23,11 +23,11 @@ internal struct RecordFrame
     public int HeadersStart;
     public int HeaderCount;
 
-    /// <summary>Parses the record at the start of <paramref name="bytes"/>. Answers what is wrong with it, or null.</summary>
+    /// <summary>Parses the record at the start of <paramref name="bytes"/>. Returns null on success, or else an error message.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     public static string? Parse(ReadOnlySpan<byte> bytes, out RecordFrame frame) => ParseInline(bytes, out frame);
 
-    /// <summary>The same for a caller that needs few of the fields: the others are not stored.</summary>
+    /// <summary>An inlined <c>Parse</c> for callers that need only a few fields, so that the others are not stored.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static string? ParseInline(ReadOnlySpan<byte> bytes, out RecordFrame frame)
     {
@@ -86,7 +86,7 @@ internal struct RecordFrame
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static string? CheckHeaders(ReadOnlySpan<byte> record, int at, int count)
     {
-        // A header takes two bytes at least, so a count beyond half of what is left is a lie and not worth a loop.
+        // A header has at least two bytes, so a count above half of the remaining bytes is invalid.
         if (count < 0 || count > (record.Length - at) / 2)
         {
             return "its header count does not fit its length";

@@ -35,9 +35,11 @@ public readonly ref struct RecordHeaders
         return found;
     }
 
-    /// <summary>The value of the one header that there is, when it has this key: without a walk, because it is asked of every record.</summary>
+    /// <summary>
+    /// Gets the value of a record's only header if it has this key. Avoids enumeration, because it runs for every record.
+    /// </summary>
     /// <param name="key">UTF-8, at most 63 bytes.</param>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)] // a key that is known there is compared without a call
+    [MethodImpl(MethodImplOptions.AggressiveInlining)] // Inlining lets a constant key be compared without a call.
     internal bool TryGetOnly(ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value)
     {
         value = default;
@@ -67,7 +69,7 @@ public readonly ref struct RecordHeaders
 
         public RecordHeaderView Current { get; private set; }
 
-        /// <summary>Of the headers that are still to come.</summary>
+        /// <summary>The size of the remaining headers.</summary>
         internal readonly int BytesLeft => rest.Length;
 
         public bool MoveNext()

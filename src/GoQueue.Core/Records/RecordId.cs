@@ -43,7 +43,7 @@ public static class RecordId
 
     /// <summary>Validates an id that is given as a string.</summary>
     public static Error? Check(string id) =>
-        id.Length is > 0 and <= MaxBytes / 3 ? null // no character takes more
+        id.Length is > 0 and <= MaxBytes / 3 ? null // A UTF-16 code unit needs at most three bytes.
         : id.Length > MaxBytes ? Refuse(id.Length)
         : Encoding.UTF8.GetByteCount(id) is var length && length is > 0 and <= MaxBytes ? null : Refuse(length);
 

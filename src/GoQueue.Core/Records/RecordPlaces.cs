@@ -11,7 +11,7 @@ public struct RecordPlaces
     private const int Count = 16;
 
     private Starts starts;
-    private int distance; // in records, from one to the next; 0 when nothing was noted
+    private int distance; // The number of records between captured positions; 0 if none were captured.
 
     /// <param name="batch">As for <see cref="RecordBatchReader.RecordAt(ReadOnlySpan{byte}, int)"/>.</param>
     public static RecordPlaces Of(ReadOnlySpan<byte> batch)
@@ -34,7 +34,7 @@ public struct RecordPlaces
         return places;
     }
 
-    /// <summary>The nearest place that is known, and how many records are between it and the one that is looked for.</summary>
+    /// <summary>Returns the nearest captured position at or before a record, and the number of records to skip from there.</summary>
     internal readonly (int Start, int Between) Before(int index) =>
         distance == 0 ? (RecordBatchLayout.HeaderSize, index) : (starts[index / distance], index % distance);
 

@@ -40,7 +40,7 @@ public static class Varint
             return TryReadAny(source, out value, out consumed);
         }
 
-        // One or two bytes, as nearly all fields of records have: without the loop.
+        // Fast path for one or two bytes, which covers nearly all record fields.
         uint first = source[0];
         bool isLong = first >= 0x80;
         uint bits = isLong ? (first & 0x7F) | ((uint)source[1] << 7) : first;
@@ -57,7 +57,7 @@ public static class Varint
             uint part = source[i];
             if (i == MaxIntBytes - 1 && part > 0x0F)
             {
-                break; // bits beyond 32, or a sixth byte announced
+                break; // The value exceeds 32 bits or continues into a sixth byte.
             }
 
             bits |= (part & 0x7F) << (7 * i);
@@ -96,7 +96,7 @@ public static class Varint
             ulong part = source[i];
             if (i == MaxLongBytes - 1 && part > 0x01)
             {
-                break; // bits beyond 64, or an eleventh byte announced
+                break; // The value exceeds 64 bits or continues into an eleventh byte.
             }
 
             bits |= (part & 0x7F) << (7 * i);

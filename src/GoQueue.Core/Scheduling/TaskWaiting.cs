@@ -1,4 +1,4 @@
-#pragma warning disable RS0030 // the one place that calls Task.WaitAsync and WhenAny; the reason stands in the remarks
+#pragma warning disable RS0030 // Only this class may call Task.WaitAsync and WhenAny; see the remarks.
 
 namespace GoQueue.Core.Scheduling;
 
@@ -11,7 +11,7 @@ namespace GoQueue.Core.Scheduling;
 /// </remarks>
 public static class TaskWaiting
 {
-    /// <summary>Timers drop what is less: who waits for the rest of such a time would look at the clock again and again until it is over.</summary>
+    /// <summary>The minimum timeout. Timers round shorter ones down to zero, which would make a caller spin until its deadline.</summary>
     private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(1);
 
     /// <exception cref="OperationCanceledException">The token was cancelled first.</exception>
@@ -56,7 +56,7 @@ public static class TaskWaiting
     /// </summary>
     public static Task AllAsync(IEnumerable<Task> tasks)
     {
-        Task[] started = [.. tasks]; // starts them, before any is waited for
+        Task[] started = [.. tasks]; // Starts all tasks before awaiting any.
         return AwaitAllAsync(started);
     }
 

@@ -91,14 +91,14 @@ public sealed class TurnThreads : ITurnScheduler, IDisposable
         }
     }
 
-    /// <summary>One thread, and what it is given while it is idle.</summary>
+    /// <summary>A thread's slot for the turn that is handed to it while it is idle.</summary>
     private sealed class Worker
     {
         private readonly object signal = new();
         private ITurn? given;
         private bool isGiven;
 
-        /// <param name="turn">Null: the end.</param>
+        /// <param name="turn">The turn to run, or null to stop the thread.</param>
         public void Give(ITurn? turn)
         {
             lock (signal)

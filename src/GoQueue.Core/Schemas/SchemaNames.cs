@@ -30,7 +30,7 @@ public static class SchemaNames
         _ => null,
     };
 
-    /// <summary>Parses a schema type, or returns null for an unknown name.</summary>
+    /// <summary>Parses a compatibility level, or returns null for an unknown name.</summary>
     public static CompatibilityLevel? ParseLevel(string name) =>
         Array.Find(Levels, known => known.Name.Equals(name, StringComparison.OrdinalIgnoreCase)) is { Name: not null } found ? found.Level : null;
 }

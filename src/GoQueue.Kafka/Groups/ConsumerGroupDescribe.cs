@@ -6,7 +6,10 @@ using GoQueue.Metadata.Groups;
 
 namespace GoQueue.Kafka.Groups;
 
-/// <summary>Groups as tools for the newer protocol see them. Members of both protocols are in one group here, so it is told as one of the newer.</summary>
+/// <summary>
+/// Describes groups to tools that use the new consumer protocol. Members of both protocols can share a group, so the group is reported as
+/// using the new protocol.
+/// </summary>
 internal sealed partial class ConsumerGroupDescribeRequest
 {
     public async ValueTask AnswerAsync(Answer to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
@@ -39,7 +42,7 @@ internal sealed partial class ConsumerGroupDescribeRequest
             Id = member.Member,
             InstanceId = member.InstanceId,
             Epoch = member.Epoch,
-            ClientId = member.InstanceId ?? member.Member, // what it calls itself is not kept
+            ClientId = member.InstanceId ?? member.Member, // the real client ID is not stored
             Host = member.ClientHost,
             Topics = [.. member.Topics.Where(names.ShowsTopic).Select(names.Of)],
             Assignment = assigned,

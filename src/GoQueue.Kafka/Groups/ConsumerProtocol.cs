@@ -12,8 +12,11 @@ internal readonly partial struct Subscription
 {
     public const string ProtocolType = "consumer";
 
-    /// <summary>How a group assigns that the client makes. Who joins messages of several topics by key counts on getting the same partitions of each.</summary>
-    /// <param name="strategy">Of either protocol, as clients name it.</param>
+    /// <summary>
+    /// Returns the assignor for a group that the client creates. Clients that join several topics by key rely on getting the same
+    /// partitions of each topic.
+    /// </summary>
+    /// <param name="strategy">The client's name for the strategy, in either group protocol.</param>
     public static Assignor AssignorOf(string? strategy) => strategy switch
     {
         "range" => Assignor.Range,
@@ -21,15 +24,18 @@ internal readonly partial struct Subscription
         _ => Assignor.Sticky,
     };
 
-    /// <summary>Strategies that come with clients and only share partitions out, which the broker can do for them. The last is that of kafkajs.</summary>
+    /// <summary>
+    /// Returns whether the strategy ships with clients and only distributes partitions, so the broker can run it instead.
+    /// <c>RoundRobinAssigner</c> is the kafkajs name.
+    /// </summary>
     public static bool IsBuiltIn(string strategy) => strategy is "range" or "roundrobin" or "sticky" or "cooperative-sticky" or "RoundRobinAssigner";
 
-    /// <summary>Null for what is none.</summary>
+    /// <summary>Parses a subscription. Returns null if the metadata is malformed.</summary>
     public static Subscription? Read(byte[] metadata)
     {
         BodyReader head = new(new(metadata), 0, isFlexible: false);
         short version = head.Int16();
-        return head.IsBroken ? null : Read(head.Rest, version) ?? Read(head.Rest, 0); // kafka-go says 1 and leaves out what that adds
+        return head.IsBroken ? null : Read(head.Rest, version) ?? Read(head.Rest, 0); // kafka-go declares version 1 but omits its fields
     }
 
     private static Subscription? Read(ReadOnlySequence<byte> fields, short version)
@@ -42,11 +48,13 @@ internal readonly partial struct Subscription
 
 internal readonly partial struct Assignment
 {
-    /// <summary>Those that the client may read; none when it is of another protocol than that of consumers.</summary>
+    /// <summary>
+    /// Returns the assigned partitions that the client may read, or none if the assignment is not in the consumer protocol format.
+    /// </summary>
     public static TopicPartition[] PartitionsIn(byte[] share, ClientNames names)
     {
         BodyReader from = new(new(share), 0, isFlexible: false);
-        from.Int16(); // all versions begin alike
+        from.Int16(); // all versions start with the same fields
         Assignment read = new(ref from);
         return from.IsBroken ? [] : [.. read.Topics.SelectMany(one => names.Find(one.Name, AccessActions.Consume, out TopicImage? topic) == KafkaError.None
             ? one.Partitions.Select(partition => new TopicPartition(topic!.Id, new PartitionIndex(partition)))

@@ -8,7 +8,7 @@ namespace GoQueue.Kafka.Groups;
 
 internal sealed partial class DescribeGroupsRequest
 {
-    /// <summary>From this version on a group that there is not is an error; before, it is dead.</summary>
+    /// <summary>The first version that returns an error for an unknown group. Earlier versions report the group as Dead.</summary>
     private const short FirstWithMissing = 6;
 
     public async ValueTask AnswerAsync(Answer to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
@@ -32,7 +32,9 @@ internal sealed partial class DescribeGroupsRequest
         new DescribeGroupsResponse { Groups = groups }.Write(to);
     }
 
-    /// <summary>For all requests that describe groups: <see cref="KafkaError.GroupIdNotFound"/> for one that there is not.</summary>
+    /// <summary>
+    /// Looks up a group for any describe request. Returns <see cref="KafkaError.GroupIdNotFound"/> if the group does not exist.
+    /// </summary>
     public static async ValueTask<(KafkaError Error, GroupDescription? Known)> FindAsync(string name, IKafkaBroker broker, ClientNames names, CancellationToken gone)
     {
         KafkaError error = names.Group(name, AccessActions.Describe, out string group);
@@ -49,7 +51,7 @@ internal sealed partial class DescribeGroupsRequest
     {
         Id = member.Member,
         InstanceId = member.InstanceId,
-        ClientId = member.InstanceId ?? member.Member, // what it calls itself is not kept
+        ClientId = member.InstanceId ?? member.Member, // the real client ID is not stored
         Host = member.ClientHost,
         Subscription = Answer.Pack(new Subscription { Topics = [.. member.Topics.Where(names.ShowsTopic).Select(names.Of)] }),
         Assignment = Assignment.Write(names, member.Assignment),

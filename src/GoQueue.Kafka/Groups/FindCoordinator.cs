@@ -3,7 +3,10 @@ using GoQueue.Kafka.Topics;
 
 namespace GoQueue.Kafka.Groups;
 
-/// <remarks>For groups the asked one, since each passes on what another coordinates. For transactions always the same one.</remarks>
+/// <remarks>
+/// For a group, returns this node, because every node forwards requests to the actual coordinator. A transactional ID always maps to the
+/// same node.
+/// </remarks>
 internal sealed partial class FindCoordinatorRequest
 {
     private const byte Transactions = 1;

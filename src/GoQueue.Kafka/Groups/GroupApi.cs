@@ -11,18 +11,25 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Kafka.Groups;
 
 /// <summary>
-/// Classic consumers as members of the broker's own groups, beside those of REST and gRPC. The group's epoch is their generation. What a member was told under a generation follows from the
-/// metadata: partitions that it got later, and those that it is to give back, make it join again. Groups whose members assign are passed to <see cref="RoundApi"/>.
+/// Implements the classic consumer protocol on the broker's native groups, which REST and gRPC consumers also use. The group epoch serves
+/// as the generation. A member's assignment for a generation is derived from the metadata; later assignments and revocations make the
+/// member rejoin. Groups with client-side assignment are delegated to <see cref="RoundApi"/>.
 /// </summary>
 internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
 {
-    /// <summary>How long a join waits for others to give back what the member is to have. Later it hears of it by a heartbeat.</summary>
+    /// <summary>
+    /// How long a join waits for other members to release the joining member's partitions. After that, the member learns of them through a
+    /// heartbeat.
+    /// </summary>
     private static readonly TimeSpan LongestJoin = TimeSpan.FromSeconds(10);
 
-    /// <summary>A member that waits is heard of so often.</summary>
+    /// <summary>The interval of heartbeats sent on behalf of a waiting member.</summary>
     private static readonly TimeSpan Beat = TimeSpan.FromSeconds(1);
 
-    /// <summary>From this version on clients join a second time with the id that the first answer gave them, so that a join whose answer was lost can be told from another one (KIP-394).</summary>
+    /// <summary>
+    /// The first version in which clients join again with the member ID from the first response. This distinguishes a retried join from a
+    /// new member (KIP-394).
+    /// </summary>
     private const short FirstWithMemberIds = 4;
 
     private const string Drawn = "joining-";
@@ -61,7 +68,7 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
         if (error == KafkaError.None && topics.Count == 0)
         {
             await WaitForChangeAsync(broker.Image, LongestJoin, gone);
-            error = KafkaError.RebalanceInProgress; // it comes again, and perhaps there is a topic then
+            error = KafkaError.RebalanceInProgress; // the client rejoins; a topic may exist by then
         }
 
         if (error != KafkaError.None)
@@ -75,7 +82,7 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
         string? joinId = member.Length > 0 ? member : null;
         if (member.StartsWith(Drawn, StringComparison.Ordinal) && !TryFind(group, member, out _, out _))
         {
-            member = string.Empty; // it joins now, or did and this node does not know it yet
+            member = string.Empty; // a new member, or one that this node has not seen yet
         }
 
         if (member.Length > 0)
@@ -84,7 +91,7 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
             error = readsOthers
                 ? (await broker.Groups.LeaveAsync(group, member, gone)).Code.ToGroupError()
                 : await ComeAgainAsync(request.MemberId, subscription!.Value, group, names, gone);
-            member = readsOthers ? string.Empty : member; // a member reads the same all its life
+            member = readsOthers ? string.Empty : member; // a member's subscription is immutable
         }
 
         if (error == KafkaError.None && member.Length == 0)
@@ -151,12 +158,12 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
         new LeaveGroupResponse { Error = to.Version <= 2 ? outcomes[0].Error : error, Members = outcomes }.Write(to);
     }
 
-    /// <summary>A member that joins again has given back what it no longer names.</summary>
+    /// <summary>Handles a rejoin. Revoked partitions that the member no longer lists as owned count as released.</summary>
     private async ValueTask<KafkaError> ComeAgainAsync(string id, Subscription subscription, string group, ClientNames names, CancellationToken gone)
     {
         if (!TryFind(group, id, out GroupImage? image, out MemberImage? member))
         {
-            return await HearAsync(group, id, 0, null, gone); // asks the quorum before it says that there is no such member
+            return await HearAsync(group, id, 0, null, gone); // checks with the quorum before reporting an unknown member
         }
 
         HashSet<TopicPartition> kept = [];
@@ -173,11 +180,13 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
     private async ValueTask<KafkaError> HearAsync(string group, string member, int epoch, IReadOnlyList<TopicPartition>? owned, CancellationToken gone) =>
         (await broker.Groups.HeartbeatAsync(new Broker.Groups.HeartbeatRequest(group, member, Math.Max(0, epoch), owned), gone)).Error.Code switch
         {
-            ErrorCode.FencedMember => KafkaError.UnknownMemberId, // it is out, and begins anew
+            ErrorCode.FencedMember => KafkaError.UnknownMemberId, // evicted; must join as a new member
             var code => code.ToGroupError(),
         };
 
-    /// <summary>Waits until nothing is on its way any more, unless the member itself has something to give back. The generation to name.</summary>
+    /// <summary>
+    /// Waits for the rebalance to finish, unless this member has partitions to release. Returns the generation for the response.
+    /// </summary>
     private async ValueTask<int> SettleAsync(string group, string member, CancellationToken gone)
     {
         long began = time.GetTimestamp();
@@ -198,7 +207,7 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
         }
     }
 
-    /// <summary>False when nothing changed in that time.</summary>
+    /// <summary>Waits for a metadata change. Returns false on timeout.</summary>
     private async ValueTask<bool> WaitForChangeAsync(MetadataImage seen, TimeSpan atMost, CancellationToken gone)
     {
         using CancellationTokenSource patience = new(atMost, time);

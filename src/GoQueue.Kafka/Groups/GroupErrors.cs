@@ -3,7 +3,7 @@ using GoQueue.Kafka.Protocol;
 
 namespace GoQueue.Kafka.Groups;
 
-/// <summary>How group requests are refused: whatever passes by itself is told as another coordinator, which all clients take as a reason to ask again.</summary>
+/// <summary>Maps errors of group requests. Transient errors become NOT_COORDINATOR, which all clients retry.</summary>
 internal static class GroupErrors
 {
     public static KafkaError ToGroupError(this ErrorCode code) => code switch

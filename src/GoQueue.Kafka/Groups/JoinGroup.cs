@@ -4,10 +4,10 @@ namespace GoQueue.Kafka.Groups;
 
 internal sealed partial class JoinGroupRequest
 {
-    /// <summary>Of the first protocol that the client offers; null when it cannot be read.</summary>
+    /// <summary>Returns the subscription of the first offered protocol, or null if it cannot be parsed.</summary>
     public Subscription? ReadSubscription() => ProtocolType == Subscription.ProtocolType && Offers.Length > 0 ? Subscription.Read(Offers[0].Metadata) : null;
 
-    /// <param name="generation">The group's epoch; -1 with an error.</param>
+    /// <param name="generation">The group epoch; -1 on error.</param>
     public void Write(Answer to, KafkaError error, int generation, string member) => new JoinGroupResponse
     {
         Error = error,

@@ -8,7 +8,7 @@ using GoQueue.Metadata.Groups;
 
 namespace GoQueue.Kafka.Groups;
 
-/// <remarks>Tools ask every node and put the lists together, so each tells a part: every group once.</remarks>
+/// <remarks>Tools query every node and merge the results, so each group is listed by exactly one node.</remarks>
 internal sealed partial class ListGroupsRequest
 {
     public async ValueTask AnswerAsync(Answer to, IKafkaBroker broker, ClientNames names, ClusterNodes nodes, CancellationToken gone)

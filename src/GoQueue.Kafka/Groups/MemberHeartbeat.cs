@@ -11,23 +11,24 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Kafka.Groups;
 
 /// <summary>
-/// The newer group protocol (KIP-848) is the broker's own, under other names. Members draw their ids themselves, and join with them. Share groups (KIP-932) do the same, but have nothing to give back.
+/// A heartbeat of the new consumer protocol (KIP-848), which maps directly to the broker's native protocol. Members generate their own IDs
+/// and join with them. Share groups (KIP-932) work the same way, but without revocations.
 /// </summary>
-/// <param name="Epoch">0 to join, negative to leave, else the newest that the member was told.</param>
-/// <param name="Topics">What it reads; null for the same as before.</param>
+/// <param name="Epoch">0 to join, negative to leave, otherwise the latest epoch that the member received.</param>
+/// <param name="Topics">The subscribed topics; null if unchanged.</param>
 internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch, string? InstanceId, string[]? Topics)
 {
     public GroupType Type { get; init; } = GroupType.Exclusive;
 
     public bool HasPattern { get; init; }
 
-    /// <summary>Of a group that it makes.</summary>
+    /// <summary>The assignor to use if this heartbeat creates the group.</summary>
     public Assignor Assignor { get; init; } = Assignor.Sticky;
 
-    /// <summary>What it has now; null for the same as before.</summary>
+    /// <summary>The partitions that the member owns; null if unchanged.</summary>
     public TopicPartition[]? Owned { get; init; }
 
-    /// <summary>How often members are to be heard of. Default of Kafka: 5 s; less brings news sooner.</summary>
+    /// <summary>The heartbeat interval. Shorter than Kafka's default of 5 s, so members learn of changes sooner.</summary>
     public const int IntervalMillis = 3000;
 
     private static readonly TimeSpan Session = TimeSpan.FromSeconds(45);
@@ -80,7 +81,8 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
 
         if (wanted is not { Length: > 0 })
         {
-            return new MemberNews(KafkaError.CoordinatorNotAvailable, "none of these topics exists yet", 0, null); // the client asks again soon
+            // the client retries shortly
+            return new MemberNews(KafkaError.CoordinatorNotAvailable, "none of these topics exists yet", 0, null);
         }
 
         JoinRequest join = new(group, wanted, Type, Session, InstanceId, client.Address) { Client = client.Software, JoinId = MemberId, Assignor = Assignor };
@@ -91,7 +93,8 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
 
         if (TryFind(out GroupImage? now, out MemberImage? self) && now.PartitionsOf(self.Id.Number).Revoked.Count > 0)
         {
-            await BeatAsync(joined.Epoch, joined.Assignment); // it was a member already and never heard of those: who joins reads nothing
+            // Release revocations that an existing member never received: a joining member owns no partitions.
+            await BeatAsync(joined.Epoch, joined.Assignment);
         }
 
         return new MemberNews(KafkaError.None, null, joined.Epoch, joined.Assignment);
@@ -108,5 +111,5 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
     private static bool IsOut(Error error) => error.Code is ErrorCode.FencedMember or ErrorCode.UnknownMember or ErrorCode.UnknownGroup;
 }
 
-/// <param name="Assigned">Null with an error, and for one that left.</param>
+/// <param name="Assigned">Null on error, or if the member left.</param>
 internal readonly record struct MemberNews(KafkaError Error, string? Why, int Epoch, IReadOnlyList<TopicPartition>? Assigned);

@@ -42,7 +42,7 @@ internal sealed partial class OffsetCommitRequest
             return (await groups.CommitAsync(new CommitRequest(group, new MemberIdentity(MemberId, Math.Max(0, Generation)), positions), gone)).Code.ToGroupError();
         }
 
-        // A commit only goes forward. Whoever sets a group back from outside means a reset, which takes the right to that.
+        // Commits only move forward. A lower offset from a non-member is an offset reset and requires the permission to reset.
         List<CommittedPosition> forward = [.. positions];
         if ((await groups.PositionsAsync(group, [.. positions.Select(static one => one.Partition)], gone)).TryGet(out IReadOnlyList<CommittedPosition>? now, out _))
         {
@@ -71,7 +71,7 @@ internal sealed partial class OffsetCommitRequest
 
         return forward.Count == 0 ? KafkaError.None : (await groups.CommitAsync(new CommitRequest(group, null, forward), gone)).Code switch
         {
-            ErrorCode.FencedMember => KafkaError.UnknownMemberId, // the group has members, and this is none
+            ErrorCode.FencedMember => KafkaError.UnknownMemberId, // the group has members, and the caller is not one of them
             var code => code.ToGroupError(),
         };
     }

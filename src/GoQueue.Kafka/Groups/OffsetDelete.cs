@@ -7,7 +7,7 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Kafka.Groups;
 
-/// <remarks>Only of a group without members: others would go on from where they are.</remarks>
+/// <remarks>Requires an empty group, because active members would continue from their current positions.</remarks>
 internal sealed partial class OffsetDeleteRequest
 {
     public async ValueTask AnswerAsync(Answer to, IKafkaBroker broker, ClientNames names, CancellationToken gone)

@@ -7,7 +7,10 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Kafka.Groups;
 
-/// <remarks>Clients and tools measure lag by offsets, so a group that has read all it would get stands behind the last message, even if that was aborted.</remarks>
+/// <remarks>
+/// Clients and tools compute lag from offsets. For a caught-up group, the reported offset is therefore after the last message, even if that
+/// message was aborted.
+/// </remarks>
 internal sealed partial class OffsetFetchRequest
 {
     public async ValueTask AnswerAsync(Answer to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
@@ -29,7 +32,9 @@ internal sealed partial class OffsetFetchRequest
         new OffsetFetchResponse { Groups = groups }.Write(to);
     }
 
-    /// <param name="isErrorBeside">The oldest version has no place for an error but at the partitions.</param>
+    /// <param name="isErrorBeside">
+    /// Whether the response has a group-level error field. The oldest version has only per-partition errors.
+    /// </param>
     private async ValueTask<(KafkaError Error, OffsetFetchResponse.Topic[] Topics)> FindAsync(string name, Topic[]? topics, bool isErrorBeside, IKafkaBroker broker, ClientNames names, CancellationToken gone)
     {
         KafkaError error = names.Group(name, AccessActions.Describe, out string group);
@@ -37,7 +42,8 @@ internal sealed partial class OffsetFetchRequest
         error = error != KafkaError.None ? error
             : topics is null ? await FindAllAsync(group, stands, broker.Groups, names, gone)
             : await LookAsync(group, stands, broker.Groups, gone);
-        stands = stands.ConvertAll(stand => IsStable && stand.IsUndecided ? stand with { Error = KafkaError.UnstableOffsetCommit, Committed = Offset.None } : stand); // or the next owner does it again (KIP-447)
+        // otherwise the next owner would reprocess the messages (KIP-447)
+        stands = stands.ConvertAll(stand => IsStable && stand.IsUndecided ? stand with { Error = KafkaError.UnstableOffsetCommit, Committed = Offset.None } : stand);
         return (error, Show(error == KafkaError.None ? stands : isErrorBeside ? [] : stands.ConvertAll(stand => stand with { Error = error })));
     }
 
@@ -57,7 +63,7 @@ internal sealed partial class OffsetFetchRequest
         return stands;
     }
 
-    /// <summary>A group that there is not has read nothing, which is no error.</summary>
+    /// <summary>Fills in the committed offsets. An unknown group has no offsets, which is not an error.</summary>
     private static async ValueTask<KafkaError> LookAsync(string group, List<Stand> stands, IGroupRequests groups, CancellationToken gone)
     {
         int[] known = [.. Enumerable.Range(0, stands.Count).Where(i => stands[i].Error == KafkaError.None)];

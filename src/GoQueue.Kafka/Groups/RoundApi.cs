@@ -6,10 +6,16 @@ using GoQueue.Metadata.Groups;
 
 namespace GoQueue.Kafka.Groups;
 
-/// <summary>Classic groups in which one of the members assigns, as in Kafka: workers of Connect, Streams, and consumers with an assignor of their own. What they tell each other passes as it is.</summary>
+/// <summary>
+/// Handles classic groups with client-side assignment: Connect workers, Streams, and consumers with a custom assignor. Member metadata and
+/// assignments pass through unchanged.
+/// </summary>
 internal sealed class RoundApi(IKafkaBroker broker)
 {
-    /// <summary>Members that are there have settled who assigns; else the broker does, if it can do what the client likes best.</summary>
+    /// <summary>
+    /// Returns whether the join uses client-side assignment. Existing members determine the mode. For an empty group, the broker assigns if
+    /// it supports the client's preferred strategy.
+    /// </summary>
     public bool Takes(JoinGroupRequest request, string group) => request.ProtocolType != Subscription.ProtocolType
         || (broker.Image.TryGetGroup(group, out GroupImage? known) && known.Members.Count > 0
             ? known.IsAssignedByMembers || !request.Offers.Any(static offer => Subscription.IsBuiltIn(offer.Name))
@@ -17,7 +23,7 @@ internal sealed class RoundApi(IKafkaBroker broker)
 
     public bool Takes(string group) => broker.Image.TryGetGroup(group, out GroupImage? known) && known.IsAssignedByMembers;
 
-    /// <param name="isNew">The client is no member yet, or does not know that it is.</param>
+    /// <param name="isNew">The client is not a member yet, or does not know that it is.</param>
     public async ValueTask JoinAsync(JoinGroupRequest request, bool isNew, string group, Answer to, IKafkaClient client, CancellationToken gone)
     {
         (KafkaError error, string member) = (KafkaError.None, request.MemberId);
@@ -62,14 +68,15 @@ internal sealed class RoundApi(IKafkaBroker broker)
 
     public async ValueTask<KafkaError> CheckAsync(string group, string member, int generation, CancellationToken gone) => (await SayAsync(group, member, new RoundStep.Check(generation), gone)).Error;
 
-    /// <summary>Until nobody is waited for any more. No news with an error.</summary>
+    /// <summary>Repeats a rebalance step until it no longer waits for other members. The response is null on error.</summary>
     private async ValueTask<(KafkaError Error, RoundNews? News)> SayAsync(string group, string member, RoundStep step, CancellationToken gone)
     {
         while (!broker.Stopping.IsCancellationRequested)
         {
             if (!(await broker.Groups.StepAsync(group, member, step, gone)).TryGet(out RoundNews? news, out Error refused))
             {
-                return (refused.Code == ErrorCode.FencedMember ? KafkaError.UnknownMemberId : refused.Code.ToGroupError(), null); // it is out, and begins anew
+                // evicted; must join as a new member
+                return (refused.Code == ErrorCode.FencedMember ? KafkaError.UnknownMemberId : refused.Code.ToGroupError(), null);
             }
 
             if (news.Outcome != RoundOutcome.Waiting)

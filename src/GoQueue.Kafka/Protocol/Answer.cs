@@ -7,18 +7,18 @@ using GoQueue.Core;
 namespace GoQueue.Kafka.Protocol;
 
 /// <summary>
-/// An answer while it is written, field by field in their order: the counterpart of <see cref="BodyReader"/>. Stored batches are not copied into it but stand between its bytes; it owns their
-/// references until it is disposed. One user at a time.
+/// Serializes a response field by field; the counterpart of <see cref="BodyReader"/>. Stored batches are referenced instead of copied, and
+/// the response owns those references until it is disposed. Not thread-safe.
 /// </summary>
 internal sealed class Answer : IDisposable
 {
     private const int SizeBytes = 4;
     private const int UsualBytes = 512;
 
-    /// <summary>Records are given to the connection in pieces: a slow client would be given up within all of them.</summary>
+    /// <summary>The chunk size for writing records to the connection. A single large write could make a slow client time out.</summary>
     private const int PieceBytes = 512 << 10;
 
-    /// <summary>Shorter runs of records are copied together, which costs less than a call of the system for each.</summary>
+    /// <summary>Smaller record slices are copied into one buffer, which is cheaper than a system call for each.</summary>
     private const int SmallestPieceBytes = 32 << 10;
 
     private readonly PooledBytes bytes = new(UsualBytes);
@@ -27,9 +27,9 @@ internal sealed class Answer : IDisposable
     private int storedBytes;
     private TaskCompletionSource? left;
 
-    /// <param name="correlation">Of the request, so that the client finds what it is the answer to.</param>
-    /// <param name="isFlexible">Of this version of the request.</param>
-    /// <param name="hasPlainHeader">Of ApiVersions: the client does not know yet what the broker speaks (KIP-511).</param>
+    /// <param name="correlation">The correlation ID of the request.</param>
+    /// <param name="isFlexible">Whether the request version is flexible.</param>
+    /// <param name="hasPlainHeader">True for ApiVersions, because the client does not yet know the supported versions (KIP-511).</param>
     public Answer(int correlation, short version, bool isFlexible, bool hasPlainHeader = false)
     {
         Version = version;
@@ -42,10 +42,10 @@ internal sealed class Answer : IDisposable
         }
     }
 
-    /// <summary>Without a header, for the tokens of an old login.</summary>
+    /// <summary>Creates a response without a header, for legacy SASL tokens.</summary>
     public Answer() => bytes.Extend(SizeBytes);
 
-    /// <summary>Data that stands in a message as bytes, in its oldest version, which is written before it.</summary>
+    /// <summary>Serializes an embedded structure in its oldest version, prefixed with the version number.</summary>
     public static byte[] Pack<T>(in T data)
         where T : struct, IMessage<T>
     {
@@ -55,18 +55,20 @@ internal sealed class Answer : IDisposable
         return part.bytes.Span[SizeBytes..].ToArray();
     }
 
-    /// <summary>Of the request; the answer has the same.</summary>
+    /// <summary>The API version of the request and the response.</summary>
     public short Version { get; }
 
-    /// <summary>Completes when it is sent, or never will be. Asked for by who writes it.</summary>
+    /// <summary>
+    /// Completes when the response has been sent or discarded. Only the handler that writes the response reads this property.
+    /// </summary>
     public Task Left => (left ??= new TaskCompletionSource()).Task;
 
-    /// <summary>How long the client is held back after it, which the answers to publishes and fetches say.</summary>
+    /// <summary>The throttle time that applies after this response. Produce and Fetch responses report it.</summary>
     public TimeSpan Throttled { get; set; }
 
     public int ThrottleMillis => (int)Math.Ceiling(Throttled.TotalMilliseconds);
 
-    /// <summary>How many bytes are sent.</summary>
+    /// <summary>The total size in bytes.</summary>
     public int Length => bytes.Length + storedBytes;
 
     public void Byte(byte value) => bytes.Extend(1)[0] = value;
@@ -118,10 +120,10 @@ internal sealed class Answer : IDisposable
         Bytes(value);
     }
 
-    /// <summary>A text that is the whole answer, with no length of its own.</summary>
+    /// <summary>Writes a string as the entire response, without its own length prefix.</summary>
     public void Raw(string text) => Encoding.UTF8.GetBytes(text, bytes.Extend(Encoding.UTF8.GetByteCount(text)));
 
-    /// <summary>Items that follow; -1 for null.</summary>
+    /// <summary>Writes an array length; -1 for null.</summary>
     public void Count(int count) => Size(count);
 
     public void Int32s(IReadOnlyCollection<int> values)
@@ -152,14 +154,16 @@ internal sealed class Answer : IDisposable
         }
     }
 
-    /// <summary>Of a request.</summary>
+    /// <summary>Writes the records of a request.</summary>
     public void Records(in ReadOnlySequence<byte> value)
     {
         Size((int)value.Length);
         value.CopyTo(bytes.Extend((int)value.Length));
     }
 
-    /// <summary>Whole record batches, never null: clients repeat their request for ever then. Takes over the references.</summary>
+    /// <summary>
+    /// Writes whole record batches and takes ownership of their references. Never writes null, which would make clients retry forever.
+    /// </summary>
     public void Records(IReadOnlyList<BufferSlice> slices)
     {
         int length = slices.Sum(static slice => slice.Length);
@@ -172,7 +176,7 @@ internal sealed class Answer : IDisposable
         storedBytes += length;
     }
 
-    /// <summary>The end of a struct: there are no tagged fields.</summary>
+    /// <summary>Ends a struct that has no tagged fields.</summary>
     public void End()
     {
         if (isFlexible)
@@ -181,7 +185,9 @@ internal sealed class Answer : IDisposable
         }
     }
 
-    /// <summary>The end of a struct that has tagged fields: each is written between <see cref="BeginTag"/> and <see cref="EndTag"/>, in the order of their numbers.</summary>
+    /// <summary>
+    /// Starts the tagged fields at the end of a struct. Write each between <see cref="BeginTag"/> and <see cref="EndTag"/>, in tag order.
+    /// </summary>
     public void Tags(int count)
     {
         if (isFlexible)
@@ -190,14 +196,14 @@ internal sealed class Answer : IDisposable
         }
     }
 
-    /// <returns>Where the field begins.</returns>
+    /// <returns>The start position of the field.</returns>
     public int BeginTag(uint tag)
     {
         Varint(tag);
         return bytes.Length;
     }
 
-    /// <summary>Puts the length of the field before it.</summary>
+    /// <summary>Inserts the length prefix of a tagged field.</summary>
     public void EndTag(int at)
     {
         int length = bytes.Length - at;
@@ -210,8 +216,8 @@ internal sealed class Answer : IDisposable
         moved.CopyTo(end);
     }
 
-    /// <summary>Gives everything to the connection, with its length before it.</summary>
-    /// <param name="patience">Runs out when the client takes nothing for <paramref name="longest"/>.</param>
+    /// <summary>Writes the length-prefixed response to the connection.</summary>
+    /// <param name="patience">Fires when the client reads nothing for <paramref name="longest"/>.</param>
     public async ValueTask SendAsync(PipeWriter to, ITimer patience, TimeSpan longest, CancellationToken cancellationToken)
     {
         BinaryPrimitives.WriteInt32BigEndian(bytes.Span, Length - SizeBytes);

@@ -1,22 +1,28 @@
 namespace GoQueue.Kafka.Protocol;
 
-/// <summary>Reads the body of a request in the version that the reader knows.</summary>
+/// <summary>Parses a request body in the reader's API version.</summary>
 internal delegate KafkaRequest ReadRequest(ref BodyReader from);
 
-/// <summary>One kind of request, and the versions of it that are spoken here: those of Kafka 4 at least (KIP-896), without gaps, since some clients look at the newest only.</summary>
-/// <param name="Oldest">Older ones are refused.</param>
-/// <param name="FirstFlexible">From here on lengths are varints, and structs end with tagged fields; -1 for never.</param>
+/// <summary>
+/// A Kafka API and its supported versions. The range includes at least those of Kafka 4 (KIP-896) and has no gaps, because some clients
+/// check only the newest version.
+/// </summary>
+/// <param name="Oldest">The oldest supported version.</param>
+/// <param name="FirstFlexible">The first version with varint lengths and tagged fields; -1 for none.</param>
 internal sealed record Api(ApiKey Key, short Oldest, short Newest, short FirstFlexible, ReadRequest Read)
 {
     public static IReadOnlyList<Api> All => ApiTable.All;
 
-    /// <summary>The oldest version that clients are told. They send none below what they need, but librdkafka 2.0 takes a higher one for a broker that cannot compress.</summary>
+    /// <summary>
+    /// The oldest advertised version. Clients do not send versions older than they need, but librdkafka 2.0 interprets a higher minimum as
+    /// missing compression support.
+    /// </summary>
     public short Announced { get; init; } = Oldest;
 
-    /// <summary>As metrics and logs call it.</summary>
+    /// <summary>The name used in metrics and logs.</summary>
     public string Name { get; } = Key.ToString();
 
-    /// <summary>For operators: it changes something for all.</summary>
+    /// <summary>Whether the API is an administrative operation that changes shared state.</summary>
     public bool IsAct { get; init; }
 
     public bool IsFlexible(short version) => FirstFlexible >= 0 && version >= FirstFlexible;

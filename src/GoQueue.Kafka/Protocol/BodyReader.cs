@@ -5,8 +5,9 @@ using GoQueue.Core;
 namespace GoQueue.Kafka.Protocol;
 
 /// <summary>
-/// Reads the fields of a request in their order. In flexible versions lengths are varints of one more than there are, and every struct ends with tagged fields. Never throws: what is cut
-/// short or out of bounds reads as nothing and leaves <see cref="IsBroken"/>, which is looked at once at the end.
+/// Reads the fields of a request in order. Flexible versions encode a length as a varint of length + 1, and end every struct with tagged
+/// fields. Never throws: a truncated or out-of-range field reads as empty and sets <see cref="IsBroken"/>, which the caller checks once at
+/// the end.
 /// </summary>
 internal ref struct BodyReader(ReadOnlySequence<byte> bytes, short version, bool isFlexible)
 {
@@ -25,7 +26,7 @@ internal ref struct BodyReader(ReadOnlySequence<byte> bytes, short version, bool
 
     public short Version { get; } = version;
 
-    /// <summary>Some field could not be read.</summary>
+    /// <summary>Whether any field was malformed.</summary>
     public bool IsBroken { get; private set; }
 
     /// <summary>Reading stopped because an array exceeds a limit. <see cref="IsBroken"/> is also set.</summary>
@@ -33,7 +34,7 @@ internal ref struct BodyReader(ReadOnlySequence<byte> bytes, short version, bool
 
     public readonly bool IsAtEnd => !IsBroken && from.End;
 
-    /// <summary>What is left.</summary>
+    /// <summary>The unread bytes.</summary>
     public readonly ReadOnlySequence<byte> Rest => from.UnreadSequence;
 
     public byte Byte() => from.TryRead(out byte value) ? value : Break<byte>();
@@ -58,7 +59,7 @@ internal ref struct BodyReader(ReadOnlySequence<byte> bytes, short version, bool
         return new Guid(value, bigEndian: true);
     }
 
-    /// <summary>Empty for null.</summary>
+    /// <summary>Reads a string; null is returned as empty.</summary>
     public string Text() => NullableText() ?? string.Empty;
 
     public string? NullableText()
@@ -67,24 +68,26 @@ internal ref struct BodyReader(ReadOnlySequence<byte> bytes, short version, bool
         return length < 0 ? null : Text(length);
     }
 
-    /// <summary>The client id of a header, whose length has two bytes in every version.</summary>
+    /// <summary>Reads the client ID of a header, which has a two-byte length in every version.</summary>
     public string? HeaderText()
     {
         short length = Int16();
         return length < 0 ? null : Text(length);
     }
 
-    /// <summary>Empty for null.</summary>
+    /// <summary>Reads a byte field; null is returned as empty.</summary>
     public ReadOnlySequence<byte> Bytes()
     {
         long length = isFlexible ? Varint() - 1L : Int32();
         return length <= 0 ? default : Slice(length);
     }
 
-    /// <summary>Of an answer: a copy, whose reference belongs to the caller.</summary>
+    /// <summary>Copies the records of a response. The caller owns the reference.</summary>
     public IReadOnlyList<BufferSlice> Slices() => [BufferSlice.CopyOf(ByteArray())];
 
-    /// <summary>Items that follow; -1 for null. Each takes a byte at least, so that there are never more than bytes.</summary>
+    /// <summary>
+    /// Reads an array length; -1 for null. Each item takes at least one byte, so the count cannot exceed the remaining bytes.
+    /// </summary>
     public int Count()
     {
         long count = isFlexible ? Varint() - 1L : Int32();
@@ -100,7 +103,7 @@ internal ref struct BodyReader(ReadOnlySequence<byte> bytes, short version, bool
 
     public KafkaError Error() => (KafkaError)Int16();
 
-    /// <summary>A copy of <see cref="Bytes"/>, for what is looked at later.</summary>
+    /// <summary>Returns a copy of <see cref="Bytes"/>, for data that is used later.</summary>
     public byte[] ByteArray() => Bytes().ToArray();
 
     public byte[]? NullableByteArray()
@@ -109,7 +112,7 @@ internal ref struct BodyReader(ReadOnlySequence<byte> bytes, short version, bool
         return length < 0 ? null : Slice(length).ToArray();
     }
 
-    /// <summary>Empty for null.</summary>
+    /// <summary>Reads a string array; null is returned as empty.</summary>
     public string[] Texts() => NullableTexts() ?? [];
 
     public string[]? NullableTexts()
@@ -124,7 +127,7 @@ internal ref struct BodyReader(ReadOnlySequence<byte> bytes, short version, bool
         return count < 0 ? null : [.. texts];
     }
 
-    /// <summary>Empty for null.</summary>
+    /// <summary>Reads an int32 array; null is returned as empty.</summary>
     public int[] Int32s()
     {
         int count = Count();
@@ -142,7 +145,7 @@ internal ref struct BodyReader(ReadOnlySequence<byte> bytes, short version, bool
         return numbers;
     }
 
-    /// <summary>Null for null. Room is made as items come, not for as many as are announced.</summary>
+    /// <summary>Reads a nullable array. Memory grows with the items actually read, not with the declared count.</summary>
     public T[]? Array<T>()
         where T : struct, IMessage<T>
     {
@@ -161,7 +164,7 @@ internal ref struct BodyReader(ReadOnlySequence<byte> bytes, short version, bool
         return count < 0 ? null : items;
     }
 
-    /// <summary>The end of a struct: what newer clients say beyond the schema is passed over.</summary>
+    /// <summary>Skips the tagged fields at the end of a struct, which newer clients may send.</summary>
     public void End()
     {
         for (uint left = Tags(); left > 0 && !IsBroken; left--)
@@ -171,7 +174,7 @@ internal ref struct BodyReader(ReadOnlySequence<byte> bytes, short version, bool
         }
     }
 
-    /// <summary>Fields at the end of a struct that each have a number and a length. Both are read before the field.</summary>
+    /// <summary>Reads the number of tagged fields at the end of a struct. Each field is preceded by its tag and length.</summary>
     public uint Tags() => isFlexible ? Varint() : 0;
 
     public uint Tag()

@@ -2,18 +2,18 @@ using System.Buffers;
 
 namespace GoQueue.Kafka.Protocol;
 
-/// <summary>One request as it came: its header, and its body when it can be read.</summary>
-/// <param name="Request">Null when the request is refused.</param>
-/// <param name="Refusal">Why, in words for the log.</param>
+/// <summary>A received request: its header and, if valid, its body.</summary>
+/// <param name="Request">Null if the request is rejected.</param>
+/// <param name="Refusal">The reason for the rejection, for the log.</param>
 internal readonly record struct Frame(RequestHeader Header, Api? Api, KafkaRequest? Request, string? Refusal)
 {
-    /// <summary>Bytes behind the last field: none from a client that means what is read here.</summary>
+    /// <summary>The number of bytes after the last field. Zero if the client and the broker agree on the schema.</summary>
     public long Unread { get; init; }
 
-    /// <summary>Key, version and correlation.</summary>
+    /// <summary>The size of the API key, version and correlation ID.</summary>
     private const int SmallestHeader = 8;
 
-    /// <param name="bytes">Without the length before it.</param>
+    /// <param name="bytes">The request without its length prefix.</param>
     public static Frame Read(ReadOnlySequence<byte> bytes)
     {
         BodyReader head = new(bytes, 0, isFlexible: false);

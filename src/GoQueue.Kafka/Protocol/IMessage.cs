@@ -1,6 +1,6 @@
 namespace GoQueue.Kafka.Protocol;
 
-/// <summary>A message, or a struct within one, as it is made from the schema (<c>Schema/</c>): it reads and writes its fields in the version of the other side.</summary>
+/// <summary>A message or nested struct generated from <c>Schema/</c>. It reads and writes its fields in the peer's API version.</summary>
 internal interface IMessage<TSelf>
     where TSelf : IMessage<TSelf>
 {

@@ -2,7 +2,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Kafka.Protocol;
 
-/// <summary>Kafka's error codes, as far as they are told here.</summary>
+/// <summary>The Kafka error codes that this broker returns.</summary>
 internal enum KafkaError : short
 {
     UnknownServerError = -1,
@@ -74,7 +74,7 @@ internal enum KafkaError : short
 
 internal static class KafkaErrors
 {
-    /// <summary>What clients do best with: most of them repeat by the code alone.</summary>
+    /// <summary>Maps an error to the Kafka code that clients handle best. Most clients decide whether to retry by the code alone.</summary>
     public static KafkaError ToKafka(this ErrorCode code) => code switch
     {
         ErrorCode.None => KafkaError.None,

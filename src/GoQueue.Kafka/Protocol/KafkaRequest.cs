@@ -1,15 +1,15 @@
 namespace GoQueue.Kafka.Protocol;
 
-/// <summary>The body of a request, read. Closed: each API has one.</summary>
+/// <summary>A parsed request body. The hierarchy is closed, with one subclass per API.</summary>
 internal abstract class KafkaRequest
 {
-    /// <summary>Copies what is needed of the bytes that it was read from, before they are given back. Only records are not copied already.</summary>
+    /// <summary>Copies data that still references the input buffer, before the buffer is released. Only records need this.</summary>
     public virtual void Keep()
     {
     }
 }
 
-/// <summary>What stands before the body of every request.</summary>
-/// <param name="Correlation">The answer says the same.</param>
-/// <param name="ClientId">What the client calls itself; null when it does not say.</param>
+/// <summary>The header of every request.</summary>
+/// <param name="Correlation">The correlation ID, echoed in the response.</param>
+/// <param name="ClientId">The client ID, or null if absent.</param>
 internal readonly record struct RequestHeader(short Key, short Version, int Correlation, string? ClientId);

@@ -5,17 +5,19 @@ using GoQueue.Core.Records;
 namespace GoQueue.Kafka.Records;
 
 /// <summary>
-/// Where the messages end that readers of committed ones get. What was aborted is never sent to them, so their position stays behind the last message before it: one that waits until it has come to the end would
-/// wait for ever if that were said to be further.
+/// Finds the end offset for read_committed consumers. Aborted messages are never sent to them, so their position stops after the last
+/// committed message. If the reported end were higher, a consumer that waits to reach the end would wait forever.
 /// </summary>
 internal static class CommittedEnd
 {
     private const int BytesPerRead = 1 << 20;
 
-    /// <summary>Behind more than that of aborted messages the end is taken for where they end.</summary>
+    /// <summary>
+    /// The limit on reads when scanning back over aborted messages. Beyond it, the end of the aborted messages is reported.
+    /// </summary>
     private const int MaxReads = 100;
 
-    /// <param name="end">Behind the last message of the partition that is committed or aborted.</param>
+    /// <param name="end">The offset after the partition's last committed or aborted message.</param>
     public static async ValueTask<Offset> FindAsync(IPartitionRequests partitions, TopicPartition partition, Offset logStart, Offset end, CancellationToken cancellationToken)
     {
         Offset before = end;

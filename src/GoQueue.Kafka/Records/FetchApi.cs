@@ -7,7 +7,7 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Kafka.Records;
 
-/// <summary>Answers a fetch with stored batches as they are.</summary>
+/// <summary>Handles Fetch requests by returning stored batches unchanged.</summary>
 internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, ReadAhead ahead, TimeProvider time)
 {
     private const byte CommittedOnly = 1;
@@ -52,7 +52,7 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, ReadAhe
         }
     }
 
-    /// <summary>All partitions of the request, in its order.</summary>
+    /// <summary>Resolves all requested partitions, in request order.</summary>
     private static PartitionRead[] Find(FetchRequest request, ClientNames names)
     {
         PartitionRead[] reads = new PartitionRead[request.Topics.Sum(static topic => topic.Partitions.Length)];
@@ -94,7 +94,7 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, ReadAhe
         }
     }
 
-    /// <summary>Until one of them may have something more.</summary>
+    /// <summary>Waits until any of the partitions may have new messages.</summary>
     private async ValueTask WaitAsync(PartitionRead[] reads, TimeSpan atMost, CancellationToken gone)
     {
         using CancellationTokenSource found = CancellationTokenSource.CreateLinkedTokenSource(gone, broker.Stopping);
@@ -117,6 +117,7 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, ReadAhe
             topics[i] = new FetchResponse.Topic { Name = asked.Name, Id = asked.Id, Partitions = Array.ConvertAll(reads[from..(from += asked.Partitions.Length)], static read => read.Answer()) };
         }
 
-        new FetchResponse { ThrottleMillis = to.ThrottleMillis, Topics = topics }.Write(to); // without a session: the client names everything again the next time
+        // no fetch session: the client sends a full request each time
+        new FetchResponse { ThrottleMillis = to.ThrottleMillis, Topics = topics }.Write(to);
     }
 }

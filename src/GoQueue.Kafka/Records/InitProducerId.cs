@@ -10,7 +10,7 @@ namespace GoQueue.Kafka.Records;
 
 internal sealed partial class InitProducerIdRequest
 {
-    /// <summary>The identity that the client has, and wants another one for.</summary>
+    /// <summary>The current producer ID and epoch, which the client wants replaced.</summary>
     private ProducerIdentity? Known => Producer >= 0 && Epoch >= 0 ? new ProducerIdentity(new ProducerId(Producer), Epoch) : null;
 
     public async ValueTask AnswerAsync(Answer to, IKafkaBroker broker, ClientNames names, IKafkaClient client, KeptTransactions transactions, CancellationToken cancellationToken)

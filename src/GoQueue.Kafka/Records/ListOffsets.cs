@@ -78,7 +78,7 @@ internal sealed partial class ListOffsetsRequest
         return -1;
     }
 
-    /// <summary>Nothing found is no error: offset and time are -1 then.</summary>
+    /// <summary>The result of an offset lookup. If nothing matches, the offset and time are -1 and there is no error.</summary>
     private readonly record struct Found(KafkaError Error, Offset Offset, long Time = -1)
     {
         public Found(KafkaError error)

@@ -28,7 +28,10 @@ internal sealed partial class OffsetForLeaderEpochRequest
         new OffsetForLeaderEpochResponse { Topics = topics }.Write(to);
     }
 
-    /// <summary>A reader that stood beyond every end would be told where the log parts from what it read: that is the end of the epoch.</summary>
+    /// <summary>
+    /// Finds the end offset of a leader epoch by fetching at the maximum offset. The resulting truncation error contains the divergence
+    /// point, which is the end of the epoch.
+    /// </summary>
     private static async ValueTask<OffsetForLeaderEpochResponse.Partition> FindAsync(IPartitionRequests partitions, TopicId topic, Partition asked, CancellationToken gone)
     {
         Broker.Operations.FetchRequest beyond = new(new TopicPartition(topic, new PartitionIndex(asked.Index)), new Offset(long.MaxValue), 1, TimeSpan.Zero)

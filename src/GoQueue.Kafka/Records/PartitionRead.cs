@@ -6,12 +6,12 @@ using GoQueue.Kafka.Protocol;
 namespace GoQueue.Kafka.Records;
 
 /// <summary>
-/// One partition of a fetch. Only batches with messages are sent: state records, which stand in the same log, and batches that lost all of theirs are passed over, because some clients show
-/// the former as messages and ask again for the latter without end. To a client they are offsets that are not there.
+/// Reads one partition for a fetch. Skips state records, which some clients would show as messages, and empty batches, which some clients
+/// would refetch forever. The client sees both as offset gaps.
 /// </summary>
 internal sealed class PartitionRead(FetchRequest.Partition asked, KafkaError error, TopicPartition partition) : IDisposable
 {
-    /// <summary>After so many reads without a message the client gets an empty answer, and asks again.</summary>
+    /// <summary>After this many reads without a message, the client gets an empty response and fetches again.</summary>
     private const int MaxRounds = 64;
 
     private readonly List<BufferSlice> batches = [];
@@ -21,21 +21,21 @@ internal sealed class PartitionRead(FetchRequest.Partition asked, KafkaError err
 
     public TopicPartition Partition => partition;
 
-    /// <summary>Where the next message will be, at the earliest.</summary>
+    /// <summary>The lowest possible offset of the next message.</summary>
     public Offset Next => next;
 
     public Offset HighWatermark { get; private set; } = Offset.None;
 
     public Offset LogStart { get; private set; } = Offset.None;
 
-    /// <summary>Of what is to be sent.</summary>
+    /// <summary>The number of bytes to send.</summary>
     public int Length { get; private set; }
 
-    /// <summary>What the client will ask for next, if there is more already.</summary>
+    /// <summary>Predicts the client's next fetch. Returns null if no more data is available.</summary>
     public Broker.Operations.FetchRequest? Following(bool isCommittedOnly) => Error == KafkaError.None && Length > 0 && next < HighWatermark ? RequestFor(asked.MaxBytes, isCommittedOnly) : null;
 
-    /// <summary>Takes what has come since the last time.</summary>
-    /// <param name="room">In the answer; without any only the end of the partition is looked up.</param>
+    /// <summary>Reads the batches that arrived since the previous call.</summary>
+    /// <param name="room">The bytes left in the response. If there are none, only the end offset is looked up.</param>
     public async ValueTask ReadAsync(ReadAhead partitions, int room, bool isCommittedOnly, CancellationToken cancellationToken)
     {
         int before = Length;
@@ -66,7 +66,7 @@ internal sealed class PartitionRead(FetchRequest.Partition asked, KafkaError err
 
         if (Length == 0 && mayTake && Error == KafkaError.None)
         {
-            HighWatermark = new Offset(asked.Offset); // the client has all there is, and can see that
+            HighWatermark = new Offset(asked.Offset); // lets the client see that it has caught up
         }
     }
 
@@ -81,7 +81,7 @@ internal sealed class PartitionRead(FetchRequest.Partition asked, KafkaError err
         }
     }
 
-    /// <summary>With whole batches; the caller owns their references from now on.</summary>
+    /// <summary>Builds the partition's response from whole batches. The caller takes ownership of their references.</summary>
     public FetchResponse.Partition Answer()
     {
         BufferSlice[] all = [.. batches];
@@ -91,9 +91,9 @@ internal sealed class PartitionRead(FetchRequest.Partition asked, KafkaError err
             Index = asked.Index,
             Error = Error,
             HighWatermark = HighWatermark.Value,
-            LastStable = HighWatermark.Value, // clients use it to see whether they have all they may
+            LastStable = HighWatermark.Value, // clients use it to detect the end of the readable data
             LogStart = LogStart.Value,
-            Aborted = [], // their records are left out already
+            Aborted = [], // aborted records are already filtered out
             Records = all,
         };
     }

@@ -13,10 +13,10 @@ namespace GoQueue.Kafka.Records;
 
 internal sealed partial class ProduceRequest
 {
-    /// <summary>In the order of the request, topics together. Their references belong to whoever handles the request.</summary>
+    /// <summary>The batches of all topics, in request order. The request handler owns their references.</summary>
     public ProducedBatch[] Batches { get; private set; } = [];
 
-    /// <summary>Of all batches.</summary>
+    /// <summary>The total size of the batches.</summary>
     public int Bytes { get; private set; }
 
     public override void Keep()
@@ -41,7 +41,7 @@ internal sealed partial class ProduceRequest
         }
     }
 
-    /// <summary>Of a request that nobody handles.</summary>
+    /// <summary>Releases the batches of a request that will not be handled.</summary>
     public void Release()
     {
         foreach (ProducedBatch batch in Batches)
@@ -51,9 +51,12 @@ internal sealed partial class ProduceRequest
     }
 
     /// <summary>
-    /// Finds the transaction of each batch. Clients name all of theirs by one identity, and have told the coordinator of the partition before; in the log each has an epoch of its own (ADR 0043).
+    /// Resolves the transaction of each batch. Clients use one producer ID and epoch for all their transactions and register the partition
+    /// with the coordinator beforehand. In the log, each transaction has its own epoch (ADR 0043).
     /// </summary>
-    /// <param name="isRaised">The client names each transaction itself: then the leader tells the coordinator.</param>
+    /// <param name="isRaised">
+    /// The client uses a new epoch for each transaction. The leader then registers the partition with the coordinator.
+    /// </param>
     public async ValueTask EnterAsync(IKafkaBroker broker, ClientNames names, bool isRaised)
     {
         KafkaError refusal = names.Transaction(TransactionalId!, out string id);
@@ -88,7 +91,10 @@ internal sealed partial class ProduceRequest
         return new ProducerIdentity(header.ProducerId, header.ProducerEpoch);
     }
 
-    /// <summary>False when the batch came damaged: its checksum is computed anew.</summary>
+    /// <summary>
+    /// Writes the transaction's epoch into the batch. Returns false for a corrupt batch, because recomputing the checksum would hide the
+    /// corruption.
+    /// </summary>
     private static bool TryStamp(SharedBuffer records, ProducerIdentity transaction)
     {
         RecordBatchHeader header = new(records.Span);
@@ -110,10 +116,10 @@ internal sealed partial class ProduceRequest
 /// <param name="Records">One record batch.</param>
 internal readonly record struct ProducedBatch(string Topic, int Partition, SharedBuffer Records)
 {
-    /// <summary>Why it does not fit its transaction.</summary>
+    /// <summary>The error if the batch is not valid for its transaction.</summary>
     public KafkaError Refusal { get; init; }
 
-    /// <summary>As of <see cref="PublishRequest"/>.</summary>
+    /// <summary>See the property of the same name on <see cref="PublishRequest"/>.</summary>
     public short Since { get; init; } = -1;
 
     public bool IsTransactional => Records.Length >= RecordBatchLayout.HeaderSize && new RecordBatchHeader(Records.Span).IsTransactional;
@@ -121,7 +127,7 @@ internal readonly record struct ProducedBatch(string Topic, int Partition, Share
 
 internal sealed class ProduceApi(IKafkaBroker broker)
 {
-    /// <summary>All batches are handed over before the first wait.</summary>
+    /// <summary>Handles a Produce request. Submits all batches before the first await.</summary>
     public async ValueTask AnswerAsync(ProduceRequest request, Answer to, ClientNames names)
     {
         Acks? acks = request.Acks switch
@@ -188,7 +194,7 @@ internal sealed class ProduceApi(IKafkaBroker broker)
 
     private async ValueTask<ProduceResponse.Partition> ShowAsync(int partition, Stored stored, PublishReceipt receipt, short version, ClientNames names)
     {
-        // Java producers decide by it whether an unknown producer is one whose records are gone by age.
+        // Java producers use the log start offset to decide whether retention caused UNKNOWN_PRODUCER_ID.
         bool isStartTold = version >= 5 && stored.Error is KafkaError.None or KafkaError.UnknownProducerId;
         Result<Offset> start = isStartTold ? await broker.Partitions.LogStartAsync(stored.Partition, CancellationToken.None) : Offset.None;
         return new ProduceResponse.Partition
@@ -202,10 +208,10 @@ internal sealed class ProduceApi(IKafkaBroker broker)
         };
     }
 
-    /// <param name="Receipt">Of a batch that was handed over; awaited once.</param>
+    /// <param name="Receipt">The result of a submitted batch. Await it only once.</param>
     private readonly record struct Stored(KafkaError Error, TopicPartition Partition, ValueTask<PublishReceipt> Receipt)
     {
-        /// <summary>The timestamp of the messages is that of storing them, which the client is told.</summary>
+        /// <summary>Whether the messages use LogAppendTime, which the response reports.</summary>
         public bool HasAppendTime { get; init; }
     }
 }

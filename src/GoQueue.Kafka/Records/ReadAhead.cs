@@ -4,20 +4,21 @@ using Fetch = GoQueue.Broker.Operations.FetchRequest;
 namespace GoQueue.Kafka.Records;
 
 /// <summary>
-/// What a connection that is behind will ask for next, read while it works on the last answer. A client has one fetch under way, so it and the disk would wait for each other in turns. One user at a time.
+/// Prefetches for a lagging consumer while it processes the previous response. A client has only one fetch in flight, so the client and the
+/// disk would otherwise wait for each other. Not thread-safe.
 /// </summary>
 internal sealed class ReadAhead(Func<Fetch, CancellationToken, ValueTask<FetchResult>> fetch, TimeProvider time)
 {
-    /// <summary>Asked for by all reads that are held; a connection that pauses keeps that much.</summary>
+    /// <summary>The maximum total size requested by prefetches. An idle connection can retain this much memory.</summary>
     public const int MaxBytes = 8 << 20;
 
-    /// <summary>After so long a read is made again: it tells the ends of the partition as they were.</summary>
+    /// <summary>Older prefetches are read again, because their start and end offsets are stale.</summary>
     public static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<Fetch, Task<FetchResult>> reads = [];
     private long began;
 
-    /// <summary>The read that was begun for just this, or a new one.</summary>
+    /// <summary>Returns the matching prefetched result, or starts a new read.</summary>
     public async ValueTask<FetchResult> FetchAsync(Fetch request, CancellationToken cancellationToken)
     {
         if (time.GetElapsedTime(began) < MaxAge && reads.Remove(request, out Task<FetchResult>? begun))
@@ -28,15 +29,17 @@ internal sealed class ReadAhead(Func<Fetch, CancellationToken, ValueTask<FetchRe
                 return read;
             }
 
-            read.Dispose(); // it may be mended by now
+            read.Dispose(); // the error may have cleared by now
         }
 
         return await fetch(request, cancellationToken);
     }
 
-    /// <summary>Begins the first of them, and drops what was read before and not asked for.</summary>
-    /// <param name="next">None of them waits.</param>
-    /// <param name="answered">They begin behind it: before, they would take processors from sending the answer that the client waits for.</param>
+    /// <summary>Discards unused prefetches and starts as many new ones as fit the size limit.</summary>
+    /// <param name="next">The predicted fetches. None of them waits for new data.</param>
+    /// <param name="answered">
+    /// Completes when the current response is sent. Prefetching starts afterwards, so it does not compete with sending for CPU.
+    /// </param>
     public async ValueTask BeginAsync(IEnumerable<Fetch> next, Task answered)
     {
         await DropAsync();
@@ -58,7 +61,7 @@ internal sealed class ReadAhead(Func<Fetch, CancellationToken, ValueTask<FetchRe
     {
         foreach (Task<FetchResult> read in reads.Values)
         {
-            await ((Task)read).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // nobody wants it, nor to know why it failed
+            await ((Task)read).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // the result and any failure are irrelevant
             if (read.IsCompletedSuccessfully)
             {
                 (await read).Dispose();

@@ -8,15 +8,15 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Kafka.Serving;
 
 /// <summary>
-/// The one place where names of topics and groups come in from a client and go out to it: they are those of its tenant outside, and those of the cluster inside. It also asks whether the client
-/// may use them. A refusal is about the name and never about whether there is such a thing.
+/// The single point that translates topic and group names between the client's tenant-local form and the internal cluster-wide form. It
+/// also authorizes access. A denial depends only on the name, never on whether the resource exists.
 /// </summary>
 internal sealed class ClientNames(IKafkaBroker broker, IKafkaClient client)
 {
-    /// <summary>Whose quotas count what the client makes.</summary>
+    /// <summary>The principal whose quotas are charged for resources that the client creates.</summary>
     public Creator Creator => client.Creator;
 
-    /// <summary>A topic by the name that the client gives.</summary>
+    /// <summary>Resolves and authorizes a topic by its client-facing name.</summary>
     public KafkaError Find(string name, AccessActions action, out TopicImage? topic)
     {
         string inner = client.Enter(name);
@@ -27,7 +27,7 @@ internal sealed class ClientNames(IKafkaBroker broker, IKafkaClient client)
             : KafkaError.UnknownTopicOrPartition;
     }
 
-    /// <summary>A topic by its id, which newer clients send instead of the name.</summary>
+    /// <summary>Resolves and authorizes a topic by ID, which newer clients send instead of the name.</summary>
     public KafkaError Find(Guid id, AccessActions action, out TopicImage? topic)
     {
         bool isAllowed = broker.Image.TryGetTopic(new TopicId(id), out TopicImage? found)
@@ -36,13 +36,13 @@ internal sealed class ClientNames(IKafkaBroker broker, IKafkaClient client)
         return isAllowed ? KafkaError.None : KafkaError.UnknownTopicId;
     }
 
-    /// <summary>One of them, whichever the client gave.</summary>
+    /// <summary>Resolves a topic by name or by ID, whichever the client sent.</summary>
     public KafkaError Find(string? name, Guid id, AccessActions action, out TopicImage? topic) => name is { Length: > 0 } ? Find(name, action, out topic) : Find(id, action, out topic);
 
-    /// <summary>All that the client may know of.</summary>
+    /// <summary>Returns all topics visible to the client.</summary>
     public IEnumerable<TopicImage> Topics() => broker.Image.Topics.Where(topic => client.Shows(ResourceKind.Topic, topic.Name));
 
-    /// <summary>Whether the client may know of the topic with this id, and as what it knows it.</summary>
+    /// <summary>Returns whether the topic is visible to the client, along with its client-facing name.</summary>
     public bool ShowsTopic(TopicId id, out string name)
     {
         name = broker.Image.TryGetTopic(id, out TopicImage? topic) ? Of(topic.Name) : string.Empty;
@@ -51,13 +51,13 @@ internal sealed class ClientNames(IKafkaBroker broker, IKafkaClient client)
 
     public bool ShowsTopic(string topic) => client.Shows(ResourceKind.Topic, topic);
 
-    /// <summary>As the broker knows what the client calls so, for its own operations.</summary>
+    /// <summary>Converts a client-facing name to the internal name.</summary>
     public string Inner(string name) => client.Enter(name);
 
     public string Inner(TopicId id) => broker.Image.TryGetTopic(id, out TopicImage? topic) ? topic.Name : string.Empty;
 
-    /// <summary>A group by the name that the client gives, there or not.</summary>
-    /// <param name="group">As the broker knows it.</param>
+    /// <summary>Resolves and authorizes a group name. The group need not exist.</summary>
+    /// <param name="group">The internal name.</param>
     public KafkaError Group(string name, AccessActions action, out string group)
     {
         group = client.Enter(name);
@@ -66,18 +66,18 @@ internal sealed class ClientNames(IKafkaBroker broker, IKafkaClient client)
 
     public bool ShowsGroup(string group) => client.Shows(ResourceKind.Group, group);
 
-    /// <summary>A transactional id by the name that the client gives, there or not.</summary>
-    /// <param name="transaction">As the broker knows it.</param>
+    /// <summary>Resolves and authorizes a transactional ID. The ID need not exist.</summary>
+    /// <param name="transaction">The internal name.</param>
     public KafkaError Transaction(string name, out string transaction)
     {
         transaction = client.Enter(name);
         return client.Refuse(AccessActions.Publish, ResourceKind.Transaction, transaction) is null ? KafkaError.None : KafkaError.TransactionalIdAuthorizationFailed;
     }
 
-    /// <summary>As the client knows what the broker calls so.</summary>
+    /// <summary>Converts an internal name to the client-facing name.</summary>
     public string Of(string inner) => client.Leave(inner);
 
-    /// <summary>The reason of a refusal, in which there may be names.</summary>
+    /// <summary>Converts the internal names in an error message to client-facing names.</summary>
     [return: NotNullIfNotNull(nameof(text))]
     public string? InText(string? text) => text is null ? null : client.LeaveText(text);
 }

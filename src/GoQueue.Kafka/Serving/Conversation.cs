@@ -13,8 +13,8 @@ using Microsoft.Extensions.Logging;
 namespace GoQueue.Kafka.Serving;
 
 /// <summary>
-/// One connection of a Kafka client. Requests are served one after the other, as Kafka does; only publishes are under way together, and are handed over in their order. Answers leave in the
-/// order of the requests.
+/// One Kafka client connection. Requests are handled sequentially, as in Kafka. Only Produce requests run concurrently, and they are
+/// submitted in order. Responses are sent in request order.
 /// </summary>
 internal sealed class Conversation(KafkaListener listener, IDuplexPipe connection, IKafkaClient client, KafkaLimits limits, TimeProvider time, ILogger log)
 {
@@ -38,7 +38,7 @@ internal sealed class Conversation(KafkaListener listener, IDuplexPipe connectio
         }
         catch (Exception end) when (end is OperationCanceledException or IOException or ChannelClosedException)
         {
-            // The client is gone, or was too slow: nobody is there to be told.
+            // The client disconnected or timed out, so no error can be sent.
         }
         finally
         {
@@ -122,7 +122,7 @@ internal sealed class Conversation(KafkaListener listener, IDuplexPipe connectio
             ? $"{frame.Api.Key} request before authentication; use an API key as the SASL PLAIN or SCRAM password (security.protocol, sasl.mechanism)"
             : null;
 
-    /// <summary>The client asks again in a version that it finds there (KIP-511).</summary>
+    /// <summary>Builds the response to an unsupported ApiVersions version. The client retries with a listed version (KIP-511).</summary>
     private static Answer VersionsFor(in Frame frame)
     {
         Answer answer = new(frame.Header.Correlation, 0, isFlexible: false);
@@ -156,10 +156,10 @@ internal sealed class Conversation(KafkaListener listener, IDuplexPipe connectio
         return new PendingAnswer(answer, ServeAsync(api, frame, answer, gone)) { IsSilent = frame.Request is ProduceRequest { Acks: 0 } };
     }
 
-    /// <summary>Everything up to the first wait runs at once, so that publishes keep their order.</summary>
+    /// <summary>Handles a request. Runs synchronously up to the first await, which keeps Produce requests in order.</summary>
     private async Task ServeAsync(Api api, Frame frame, Answer answer, CancellationToken gone)
     {
-        bool isAlone = frame.Request is not ProduceRequest; // several publishes end at the same time, and nobody needs to know of each
+        bool isAlone = frame.Request is not ProduceRequest; // Produce requests overlap and are not tracked individually
         if (isAlone)
         {
             client.Begin(frame.Header.ClientId, api.IsAct ? api.Name : null);
@@ -214,10 +214,10 @@ internal sealed class Conversation(KafkaListener listener, IDuplexPipe connectio
         }
     }
 
-    /// <param name="Done">The answer is complete.</param>
+    /// <param name="Done">Completes when the response is ready to send.</param>
     private sealed record PendingAnswer(Answer Answer, Task Done)
     {
-        /// <summary>The client waits for nothing.</summary>
+        /// <summary>Whether the client expects no response.</summary>
         public bool IsSilent { get; init; }
     }
 }

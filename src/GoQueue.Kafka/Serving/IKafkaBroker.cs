@@ -9,33 +9,33 @@ using GoQueue.Metadata.Brokers;
 
 namespace GoQueue.Kafka.Serving;
 
-/// <summary>What Kafka clients are served from: the same operations as those of the other interfaces.</summary>
+/// <summary>The broker operations that serve Kafka clients; the same ones that REST and gRPC use.</summary>
 public interface IKafkaBroker
 {
-    /// <summary>The asked node.</summary>
+    /// <summary>This node.</summary>
     NodeId Self { get; }
 
-    /// <summary>It takes requests: not before it has recovered, and not while it stops.</summary>
+    /// <summary>Whether the node accepts requests. False during recovery and shutdown.</summary>
     bool IsServing { get; }
 
-    /// <summary>Cancelled when the node begins to stop: whoever waits answers now.</summary>
+    /// <summary>Cancelled when shutdown begins. Waiting requests must then respond immediately.</summary>
     CancellationToken Stopping { get; }
 
-    /// <summary>The newest metadata applied here.</summary>
+    /// <summary>The latest metadata applied on this node.</summary>
     MetadataImage Image { get; }
 
-    /// <summary>The next image after that version.</summary>
+    /// <summary>Waits for an image newer than the given version.</summary>
     ValueTask<MetadataImage> WaitForChangeAsync(long seenVersion, CancellationToken cancellationToken);
 
-    /// <summary>Of a topic that is made without saying how many.</summary>
+    /// <summary>The partition count of a topic created without one.</summary>
     int DefaultPartitions { get; }
 
-    /// <summary>What the asked node has on its disk.</summary>
+    /// <summary>Returns this node's disk usage.</summary>
     NodeStorage Storage();
 
     ITopicRequests Topics { get; }
 
-    /// <summary>Only what this node leads; clients go to the leaders themselves.</summary>
+    /// <summary>Operations on the partitions that this node leads. Kafka clients connect to leaders directly.</summary>
     IPartitionRequests Partitions { get; }
 
     IProducerRequests Producers { get; }
@@ -44,6 +44,6 @@ public interface IKafkaBroker
 
     ITransactionRequests Transactions { get; }
 
-    /// <summary>Where Kafka clients reach a node; null when it has no such listener.</summary>
+    /// <summary>Returns a node's Kafka address, or null if it has no Kafka listener.</summary>
     Endpoint? AddressOf(BrokerImage broker);
 }

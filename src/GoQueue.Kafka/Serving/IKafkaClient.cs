@@ -4,28 +4,28 @@ using GoQueue.Metadata.Tenants;
 
 namespace GoQueue.Kafka.Serving;
 
-/// <summary>Whoever is at the other end of a connection, and what it may do.</summary>
+/// <summary>The identity and permissions of a connected client.</summary>
 public interface IKafkaClient
 {
-    /// <summary>Its address, for people.</summary>
+    /// <summary>The client's address, for display.</summary>
     string Address { get; }
 
-    /// <summary>Name and version of its library, for people; empty until it has said them (KIP-511).</summary>
+    /// <summary>The client library's name and version, for display. Empty until the client reports them (KIP-511).</summary>
     string Software { get; set; }
 
-    /// <summary>For the quotas of what it makes.</summary>
+    /// <summary>The principal whose quotas are charged for resources that the client creates.</summary>
     Creator Creator { get; }
 
-    /// <summary>Of its tenant.</summary>
+    /// <summary>The in-flight publish budget of the client's tenant.</summary>
     IPublishShare Share { get; }
 
     /// <summary>
-    /// Tells its system at once what has arrived, while a request is not there as a whole. librdkafka lets its system gather small packets (Nagle): the end of a request is held back until what was sent before it is
-    /// acknowledged, and that waits for an answer to travel with.
+    /// Sends an immediate TCP ACK for a partially received request. librdkafka leaves Nagle's algorithm on, so the end of a request waits
+    /// for the ACK of the earlier data, while a delayed ACK waits for a response to piggyback on.
     /// </summary>
     void AcknowledgeReceived();
 
-    /// <summary>It has to say who it is before anything else.</summary>
+    /// <summary>Whether the client must authenticate before sending other requests.</summary>
     bool MustLogIn { get; }
 
     /// <summary>The time until the client has to re-authenticate (KIP-368); null if its credential does not expire.</summary>
@@ -40,44 +40,50 @@ public interface IKafkaClient
     /// </summary>
     bool HasSessionEnded { get; }
 
-    /// <summary>Takes an API key as the password; the user's name says nothing. Codes: Unauthenticated.</summary>
+    /// <summary>Authenticates with an API key as the password. The user name is ignored. Codes: Unauthenticated.</summary>
     ValueTask<Error?> LogInAsync(string user, string password, CancellationToken cancellationToken);
 
-    /// <summary>Takes a token of the issuer that the cluster trusts. Codes: Unauthenticated, MetadataUnavailable.</summary>
+    /// <summary>Authenticates with a token from the trusted issuer. Codes: Unauthenticated, MetadataUnavailable.</summary>
     ValueTask<Error?> LogInAsync(string token, CancellationToken cancellationToken);
 
-    /// <summary>The next of the two messages of a login by SCRAM (RFC 5802), and what it is answered with. Codes: Unauthenticated, and the login begins anew.</summary>
-    /// <param name="isLong">By SHA-512, not SHA-256.</param>
+    /// <summary>
+    /// Processes the next of the two SCRAM client messages (RFC 5802) and returns the server message. Codes: Unauthenticated, which resets
+    /// the exchange.
+    /// </summary>
+    /// <param name="isLong">True for SHA-512, false for SHA-256.</param>
     ValueTask<Result<string>> ContinueScramAsync(bool isLong, string message, CancellationToken cancellationToken);
 
-    /// <summary>How the cluster calls what the client names so.</summary>
+    /// <summary>Converts a client-facing name to the internal name.</summary>
     string Enter(string name);
 
-    /// <summary>How the client calls what the cluster names so.</summary>
+    /// <summary>Converts an internal name to the client-facing name.</summary>
     string Leave(string name);
 
-    /// <summary>The same for all names in a text for people.</summary>
+    /// <summary>Converts all internal names in a message to client-facing names.</summary>
     string LeaveText(string text);
 
-    /// <summary>Null when the client may, else the refusal. Code: PermissionDenied.</summary>
+    /// <summary>Authorizes an action. Returns null if it is allowed. Code: PermissionDenied.</summary>
     Error? Refuse(AccessActions action, ResourceKind kind, string name = "");
 
-    /// <summary>For lists: whether the client may know of it.</summary>
+    /// <summary>Returns whether listings may show the resource to the client.</summary>
     bool Shows(ResourceKind kind, string name);
 
-    /// <summary>Before each request of who is known: its connection and the request count for quotas, and it waits as they say. Null when it may go on; else the connection ends. Codes: QuotaExceeded.</summary>
+    /// <summary>
+    /// Applies the connection and request quotas before each request of an authenticated client, and waits if throttled. Returns null to
+    /// proceed; an error closes the connection. Codes: QuotaExceeded.
+    /// </summary>
     ValueTask<Error?> AdmitAsync(string? clientId, CancellationToken cancellationToken);
 
-    /// <summary>Counts what is about to be stored or sent, once everything earlier is paid for.</summary>
+    /// <summary>Waits until earlier quota debt is repaid, then charges the bytes about to be stored or sent.</summary>
     /// <returns>How long the client has to wait before its next request.</returns>
     ValueTask<TimeSpan> CountAsync(QuotaResource rate, long bytes, CancellationToken cancellationToken);
 
-    /// <summary>A request begins; never two at one time. Publishes are left out.</summary>
-    /// <param name="clientId">What the client calls itself.</param>
-    /// <param name="act">Of one that changes something for all, what that is; null for others.</param>
+    /// <summary>Marks the start of a request other than Produce. Such requests never overlap.</summary>
+    /// <param name="clientId">The client ID from the request header.</param>
+    /// <param name="act">The name of the administrative operation; null for other requests.</param>
     void Begin(string? clientId, string? act);
 
-    /// <summary>The request is over.</summary>
-    /// <param name="result">How it ended, in a word.</param>
+    /// <summary>Marks the end of a request.</summary>
+    /// <param name="result">The outcome, as one word.</param>
     ValueTask EndAsync(string result);
 }

@@ -1,14 +1,14 @@
 namespace GoQueue.Kafka.Serving;
 
-/// <summary>What one tenant has under way on this node, over all its connections. Any thread.</summary>
+/// <summary>Tracks a tenant's in-flight publishes across all its connections to this node. Thread-safe.</summary>
 public interface IPublishShare
 {
-    /// <summary>Batches of so many bytes begin.</summary>
+    /// <summary>Adds bytes to the in-flight total.</summary>
     void Enter(int size);
 
-    /// <summary>They have their answer.</summary>
+    /// <summary>Removes the bytes of completed publishes from the in-flight total.</summary>
     void Leave(int size);
 
-    /// <summary>Returns when the tenant may send more, which is at once unless others write too.</summary>
+    /// <summary>Waits until the tenant may send more. Completes immediately unless other tenants are also publishing.</summary>
     ValueTask WaitAsync(CancellationToken cancellationToken);
 }

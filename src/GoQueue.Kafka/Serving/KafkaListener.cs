@@ -12,8 +12,8 @@ using Microsoft.Extensions.Logging;
 namespace GoQueue.Kafka.Serving;
 
 /// <summary>
-/// Serves Kafka clients from the operations of the broker. It translates and keeps nothing: whatever a client is told follows from the broker's logs, so that any node answers, and every
-/// other interface shows the same.
+/// Translates the Kafka protocol into broker operations. It keeps no state: responses derive from the broker's logs, so any node can
+/// respond and all protocols show the same data.
 /// </summary>
 public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMeterFactory meters, TimeProvider time, ILogger log)
 {
@@ -21,13 +21,13 @@ public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMete
 
     internal KafkaMetrics Metrics { get; } = new(meters);
 
-    /// <summary>Serves one connection to its end.</summary>
-    /// <param name="gone">Cancelled when the client is.</param>
+    /// <summary>Serves a connection until it closes.</summary>
+    /// <param name="gone">Cancelled when the client disconnects.</param>
     public Task ServeAsync(IDuplexPipe connection, IKafkaClient client, CancellationToken gone) => new Conversation(this, connection, client, limits, time, log).RunAsync(gone);
 
     internal IKafkaBroker Broker => broker;
 
-    /// <summary>Answers one request. The order of answers is the caller's affair.</summary>
+    /// <summary>Handles one request. The caller is responsible for the order of responses.</summary>
     internal ValueTask AnswerAsync(KafkaRequest request, Answer to, ClientNames names, IKafkaClient client, KeptTransactions transactions, ShareSession shares, ReadAhead ahead, CancellationToken gone)
     {
         switch (request)

@@ -2,8 +2,8 @@ using GoQueue.Broker.Operations;
 
 namespace GoQueue.Kafka.Serving;
 
-/// <summary>The disk of a node and what it holds there.</summary>
-/// <param name="Directory">Its data directory.</param>
-/// <param name="DiskBytes">Size of the disk; -1 when the system does not say.</param>
-/// <param name="FreeBytes">What is free on it; -1 when the system does not say.</param>
+/// <summary>A node's disk usage and stored partitions.</summary>
+/// <param name="Directory">The data directory.</param>
+/// <param name="DiskBytes">The disk size; -1 if unknown.</param>
+/// <param name="FreeBytes">The free disk space; -1 if unknown.</param>
 public sealed record NodeStorage(string Directory, long DiskBytes, long FreeBytes, IReadOnlyList<HeldPartition> Partitions);

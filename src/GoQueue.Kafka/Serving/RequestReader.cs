@@ -4,12 +4,12 @@ using GoQueue.Kafka.Protocol;
 
 namespace GoQueue.Kafka.Serving;
 
-/// <summary>Takes requests from a connection, within the bounds on their size and on how long they may take to come.</summary>
+/// <summary>Reads requests from a connection and enforces their size limit and timeouts.</summary>
 internal sealed class RequestReader : IDisposable
 {
     private const int SizeBytes = 4;
 
-    /// <summary>Before a login: it is bounded what strangers can fill the memory with.</summary>
+    /// <summary>The request size limit before authentication, which bounds the memory that anonymous clients can use.</summary>
     private const int MaxStrangerBytes = 64 << 10;
 
     private static readonly string[] HttpVerbs = ["GET ", "POST", "PUT ", "HEAD", "PRI ", "OPTI", "DELE", "PATC"];
@@ -29,20 +29,20 @@ internal sealed class RequestReader : IDisposable
         patience = time.CreateTimer(static reader => ((RequestReader)reader!).Stop(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>Why there are no more, when the client is to blame.</summary>
+    /// <summary>The client error that ended reading, if any.</summary>
     public string? Refusal { get; private set; }
 
-    /// <summary>No further request is taken. Any thread.</summary>
+    /// <summary>Stops reading requests. Thread-safe.</summary>
     public void Stop()
     {
         isOver = true;
         input.CancelPendingRead();
     }
 
-    /// <summary>The next request is a token without a header: that is how clients log in after the oldest handshake.</summary>
+    /// <summary>Whether the next request is a SASL token without a header, as sent after SaslHandshake v0.</summary>
     public bool IsTokenNext { get; set; }
 
-    /// <summary>Null when there is none any more.</summary>
+    /// <summary>Returns the next request, or null if there are no more.</summary>
     public async ValueTask<Frame?> NextAsync()
     {
         patience.Change(hasBegun ? limits.IdleTimeout : limits.RequestTimeout, Timeout.InfiniteTimeSpan);
@@ -70,15 +70,16 @@ internal sealed class RequestReader : IDisposable
 
             if (read.Buffer.Length < SizeBytes + size)
             {
-                client.AcknowledgeReceived(); // else the rest may come 40 ms later, which is how long two systems can wait for each other
+                client.AcknowledgeReceived(); // otherwise a delayed ACK can stall the rest for 40 ms
                 needed = SizeBytes + size;
                 patience.Change(limits.RequestTimeout, Timeout.InfiniteTimeSpan);
-                input.AdvanceTo(read.Buffer.Start); // not as examined: the next read would wait for so many bytes beyond those
+                // Leave the bytes unexamined, or the next read would wait for that many additional bytes.
+                input.AdvanceTo(read.Buffer.Start);
                 continue;
             }
 
             hasBegun = true;
-            patience.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan); // it waits for us now
+            patience.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan); // the client now waits for the broker
             ReadOnlySequence<byte> bytes = read.Buffer.Slice(SizeBytes, size);
             Frame frame = IsTokenNext ? new Frame(default, Api.Find((short)ApiKey.SaslAuthenticate), SaslAuthenticateRequest.ReadBare(bytes), null) : Frame.Read(bytes);
             IsTokenNext = false;
@@ -91,7 +92,7 @@ internal sealed class RequestReader : IDisposable
 
     public void Dispose() => patience.Dispose();
 
-    /// <summary>Of the request that begins here; -1 for what is none.</summary>
+    /// <summary>Returns the size of the next request, or -1 if it is invalid.</summary>
     private int SizeOf(ReadOnlySequence<byte> bytes)
     {
         BodyReader head = new(bytes, 0, isFlexible: false);

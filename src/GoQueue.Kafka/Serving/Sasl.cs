@@ -7,15 +7,16 @@ namespace GoQueue.Kafka.Serving;
 
 internal sealed partial class SaslAuthenticateRequest
 {
-    /// <summary>It came without a header, as after the oldest handshake, and the answer has none either.</summary>
+    /// <summary>Whether the request had no header, as after SaslHandshake v0. The response then has none either.</summary>
     public bool IsBare { get; private init; }
 
     public static SaslAuthenticateRequest ReadBare(ReadOnlySequence<byte> token) => new() { Token = token.ToArray(), IsBare = true };
 }
 
 /// <summary>
-/// The logins of a connection: PLAIN (RFC 4616) with an API key as the password, SCRAM (RFC 5802) with the same, which is not sent then, or OAUTHBEARER (RFC 7628) with a token.
-/// A further handshake starts a re-authentication (KIP-368), which must use the same mechanism.
+/// The SASL state of a connection. Supports PLAIN (RFC 4616) and SCRAM (RFC 5802) with an API key as the password, and OAUTHBEARER (RFC
+/// 7628) with a token. SCRAM does not transmit the key. A further handshake starts a re-authentication (KIP-368), which must use the same
+/// mechanism.
 /// </summary>
 internal sealed class SaslSession(IKafkaClient client)
 {
@@ -31,12 +32,12 @@ internal sealed class SaslSession(IKafkaClient client)
     private string mechanism = string.Empty;
     private string? sessionMechanism; // null until the first authentication has succeeded
     private bool hasHandshake; // since the last authentication
-    private bool isHalfway; // the first of two messages has come
+    private bool isHalfway; // the first of the two SCRAM messages was received
 
-    /// <summary>The next request is a message of the login without a header: that is how clients go on after the oldest handshake.</summary>
+    /// <summary>Whether the next request is a SASL token without a header, as sent after SaslHandshake v0.</summary>
     public bool IsTokenNext { get; private set; }
 
-    /// <summary>The client was told so, and nothing else is taken from it.</summary>
+    /// <summary>Whether authentication failed. The client gets the error, and no further requests are accepted.</summary>
     public bool HasFailed { get; private set; }
 
     public async ValueTask AnswerAsync(KafkaRequest request, Answer to, CancellationToken gone)
@@ -111,8 +112,9 @@ internal sealed class SaslSession(IKafkaClient client)
     }
 
     /// <summary>
-    /// Of PLAIN: an identity to act for, which is not looked at, the user and the password, with a zero between them. Of OAUTHBEARER: a header that is not looked at, and fields, each ended by a byte 1, of which
-    /// <c>auth</c> has the token. Both end with an empty message.
+    /// Authenticates a PLAIN or OAUTHBEARER message. PLAIN has an ignored authorization identity, the user and the password, separated by
+    /// NUL. OAUTHBEARER has an ignored header and fields terminated by 0x01; <c>auth</c> holds the token. Both exchanges end with an empty
+    /// message.
     /// </summary>
     private async ValueTask<Result<string>> LogInAsync(string credential, CancellationToken gone)
     {

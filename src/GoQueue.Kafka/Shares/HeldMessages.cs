@@ -3,14 +3,17 @@ using GoQueue.Core;
 
 namespace GoQueue.Kafka.Shares;
 
-/// <summary>What a consumer has leased of one partition. It settles by offset; the broker wants to know the delivery too, which is kept here.</summary>
+/// <summary>
+/// Tracks a consumer's leases in one partition. Kafka consumers acknowledge by offset alone, so this stores the delivery that the broker
+/// also needs.
+/// </summary>
 internal sealed class HeldMessages
 {
     private readonly List<LeasedRange> held = []; // by offset, without overlap
 
     public IReadOnlyList<LeasedRange> All => held;
 
-    /// <summary>A message that is delivered again takes the place of its earlier delivery.</summary>
+    /// <summary>Adds leases. A redelivery replaces the earlier delivery of the message.</summary>
     public void Add(IEnumerable<LeasedRange> leased)
     {
         foreach (LeasedRange range in leased)
@@ -20,8 +23,8 @@ internal sealed class HeldMessages
         }
     }
 
-    /// <summary>Takes out what is held from an offset up to another.</summary>
-    /// <returns>How many messages that were.</returns>
+    /// <summary>Removes the leases in an offset range.</summary>
+    /// <returns>The number of messages removed.</returns>
     public int Take(Offset from, Offset upTo, Action<LeasedRange> taken)
     {
         int count = 0;
@@ -50,7 +53,7 @@ internal sealed class HeldMessages
         return count;
     }
 
-    /// <summary>The first range that ends behind the offset.</summary>
+    /// <summary>Returns the index of the first range that ends after the offset.</summary>
     private int FindEndAfter(Offset offset)
     {
         (int low, int high) = (0, held.Count);

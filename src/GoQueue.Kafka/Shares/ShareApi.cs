@@ -8,10 +8,12 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Kafka.Shares;
 
-/// <summary>Share groups are the broker's queues under other names: an acknowledgement is one, a release is a return and a rejection goes to the dead letters.</summary>
+/// <summary>
+/// Maps share groups to the broker's queue groups: accept acknowledges a message, release returns it, and reject dead-letters it.
+/// </summary>
 internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSession session)
 {
-    private readonly SortedDictionary<(Guid Topic, int Partition), Outcome> outcomes = []; // topics together
+    private readonly SortedDictionary<(Guid Topic, int Partition), Outcome> outcomes = []; // grouped by topic
     private TimeSpan lease = TimeSpan.FromSeconds(30);
 
     public async ValueTask AnswerAsync(ShareRequest request, Answer to, ClientNames names, CancellationToken gone)
@@ -48,7 +50,7 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
         }
     }
 
-    /// <summary>Takes the partitions of the request into the session, and looks who leads them now.</summary>
+    /// <summary>Adds the requested partitions to the session and checks their current leaders.</summary>
     /// <returns>The topics of the session.</returns>
     private List<string> Find(ShareRequest request, ClientNames names)
     {
@@ -84,7 +86,7 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
                     : KafkaError.None;
                 if (whose != KafkaError.None)
                 {
-                    session.Forget(partition); // the client goes where it is now
+                    session.Forget(partition); // the client moves to the new leader
                     Of(partition).Error = whose;
                 }
             }
@@ -121,7 +123,8 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
         {
             if (!(await broker.Groups.PollAsync(request, ended.Token)).TryGet(out PollResult? found, out Error refused))
             {
-                return ErrorCodes.IsRetriable(refused.Code) ? default : (null, refused.Code.ToKafka(), refused.Detail); // the client asks again
+                // the client retries
+                return ErrorCodes.IsRetriable(refused.Code) ? default : (null, refused.Code.ToKafka(), refused.Detail);
             }
 
             foreach (PolledPartition polled in found.Partitions)
@@ -134,7 +137,7 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
         }
         catch (OperationCanceledException) when (!gone.IsCancellationRequested)
         {
-            return default; // the node stops
+            return default; // the node is shutting down
         }
     }
 
@@ -158,7 +161,7 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
         return groupError;
     }
 
-    /// <summary>In one poll.</summary>
+    /// <summary>The maximum number of messages per poll.</summary>
     private const int MaxMessages = 10_000;
 
     private void Write(Answer to, bool isFetch, KafkaError error, string? why)
@@ -213,10 +216,10 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
 
     private sealed class Outcome
     {
-        /// <summary>Why nothing is leased of it.</summary>
+        /// <summary>The fetch error of the partition.</summary>
         public KafkaError Error { get; set; }
 
-        /// <summary>Why something was not settled.</summary>
+        /// <summary>The acknowledgement error of the partition.</summary>
         public KafkaError Settled { get; set; }
 
         public PolledPartition? Found { get; set; }

@@ -7,7 +7,7 @@ using GoQueue.Metadata.Groups;
 
 namespace GoQueue.Kafka.Shares;
 
-/// <summary>Queue groups as tools for share groups see them.</summary>
+/// <summary>Describes queue groups as Kafka share groups.</summary>
 internal sealed partial class ShareGroupDescribeRequest
 {
     public async ValueTask AnswerAsync(Answer to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
@@ -36,7 +36,7 @@ internal sealed partial class ShareGroupDescribeRequest
     {
         Id = member.Member,
         Epoch = member.Epoch,
-        ClientId = member.InstanceId ?? member.Member, // what it calls itself is not kept
+        ClientId = member.InstanceId ?? member.Member, // the real client ID is not stored
         Host = member.ClientHost,
         Topics = [.. member.Topics.Where(names.ShowsTopic).Select(names.Of)],
         Assignment = new ShareGroupDescribeResponse.Assignment { Topics = [.. member.Assignment.GroupBy(static one => one.Topic).Select(topic => Show(topic, names)).Where(static topic => topic.Name.Length > 0)] },

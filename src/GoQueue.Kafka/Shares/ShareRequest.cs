@@ -1,13 +1,16 @@
 namespace GoQueue.Kafka.Shares;
 
-/// <summary>What a consumer of a share group asks of the node that leads its partitions (KIP-932): settle messages, then lease others. Both kinds of requests belong to one session, whose epoch they raise.</summary>
+/// <summary>
+/// A ShareFetch or ShareAcknowledge request to a partition leader (KIP-932): settles messages, then leases more. Both request types use the
+/// same session and increment its epoch.
+/// </summary>
 /// <param name="Epoch">0 opens a session, -1 ends it.</param>
 /// <param name="Fetch">Null when nothing is to be leased.</param>
-/// <param name="Partitions">Those that join the session, and those with something to settle; in the order of the request, topics together.</param>
-/// <param name="Forgotten">Those that leave the session.</param>
+/// <param name="Partitions">Partitions that join the session or have acknowledgements, in request order and grouped by topic.</param>
+/// <param name="Forgotten">Partitions to remove from the session.</param>
 internal sealed record ShareRequest(string Group, string Member, int Epoch, ShareFetch? Fetch, IReadOnlyList<SharedPartition> Partitions, IReadOnlyList<(Guid Topic, int Partition)> Forgotten)
 {
-    /// <summary>Of the kind that only settles, which has an answer of its own.</summary>
+    /// <summary>Whether this is a ShareAcknowledge request, which has its own response type.</summary>
     public bool IsAcknowledgement { get; init; }
 }
 
@@ -36,13 +39,13 @@ internal sealed partial class ShareAcknowledgeRequest
     { IsAcknowledgement = true };
 }
 
-/// <param name="MaxMessages">Never more, though clients allow it.</param>
+/// <param name="MaxMessages">A strict limit, although clients accept more.</param>
 internal sealed record ShareFetch(TimeSpan MaxWait, int MaxBytes, int MaxMessages);
 
 internal sealed record SharedPartition(Guid Topic, int Partition, IReadOnlyList<Acknowledgement> Acknowledged);
 
-/// <param name="Last">Included.</param>
-/// <param name="Kinds">One for all offsets, or one for each: 0 no message is there, 1 done, 2 again, 3 never again, 4 hold it for longer.</param>
+/// <param name="Last">The last offset, inclusive.</param>
+/// <param name="Kinds">One type for all offsets, or one per offset: 0 gap, 1 accept, 2 release, 3 reject, 4 renew.</param>
 internal readonly record struct Acknowledgement(long First, long Last, IReadOnlyList<byte> Kinds)
 {
     public bool IsValid => First >= 0 && Last >= First && Last < long.MaxValue && (Kinds.Count == 1 || Kinds.Count == Last - First + 1) && Kinds.All(static kind => kind <= 4);

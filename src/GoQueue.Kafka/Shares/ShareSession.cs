@@ -5,21 +5,21 @@ using GoQueue.Kafka.Protocol;
 namespace GoQueue.Kafka.Shares;
 
 /// <summary>
-/// The share consumer at one connection: which partitions it reads here, and which messages it has. Whatever it still has when the connection ends is given back at once, and has not failed. One request at a
-/// time.
+/// The share session of one connection: its partitions and leased messages. When the connection closes, remaining leases are released
+/// immediately without counting as failures. Handles one request at a time.
 /// </summary>
 internal sealed class ShareSession(IGroupRequests groups)
 {
     private readonly Dictionary<TopicPartition, HeldMessages> partitions = [];
-    private readonly Dictionary<TopicPartition, HeldMessages> forgotten = []; // left, but something of them is held
+    private readonly Dictionary<TopicPartition, HeldMessages> forgotten = []; // removed partitions that still have leases
     private string group = string.Empty;
     private string member = string.Empty;
     private int next; // epoch of the next request; 0 while there is no session
 
     public IReadOnlyCollection<TopicPartition> Partitions => partitions.Keys;
 
-    /// <summary>Begins a request.</summary>
-    /// <param name="inner">The group as the broker knows it.</param>
+    /// <summary>Opens or validates the session for a request.</summary>
+    /// <param name="inner">The internal group name.</param>
     public async ValueTask<KafkaError> EnterAsync(ShareRequest request, string inner)
     {
         if (request.Epoch == 0 && !request.IsAcknowledgement)
@@ -51,7 +51,7 @@ internal sealed class ShareSession(IGroupRequests groups)
         }
     }
 
-    /// <summary>No more of it is leased; what the consumer has of it can still be settled while the session lasts.</summary>
+    /// <summary>Stops leasing from a partition. Existing leases can still be settled during the session.</summary>
     public void Forget(TopicPartition partition)
     {
         if (partitions.Remove(partition, out HeldMessages? held) && held.All.Count > 0)
@@ -66,9 +66,9 @@ internal sealed class ShareSession(IGroupRequests groups)
         partitions[polled.Partition].Add(polled.Leases);
     }
 
-    /// <summary>Settles by offset. What is answered holds, whatever fails then.</summary>
-    /// <param name="lease">How long messages are held that are to be held for longer.</param>
-    /// <returns>How it went with each partition; those that are missing went well.</returns>
+    /// <summary>Settles messages by offset. A confirmed settlement survives any later failure.</summary>
+    /// <param name="lease">The duration of renewed leases.</param>
+    /// <returns>The errors by partition. Partitions without an entry succeeded.</returns>
     public async ValueTask<Dictionary<TopicPartition, KafkaError>> SettleAsync(IEnumerable<(TopicPartition Partition, IReadOnlyList<Acknowledgement> Acknowledged)> all, TimeSpan lease, CancellationToken gone)
     {
         Dictionary<TopicPartition, KafkaError> failed = [];
@@ -118,7 +118,7 @@ internal sealed class ShareSession(IGroupRequests groups)
         return ReleaseAsync([.. polled.Leases.Select(lease => (Receipt?)ReceiptOf(polled.Partition, lease))]);
     }
 
-    /// <summary>Gives back what the consumer has, and ends the session. Does nothing without one.</summary>
+    /// <summary>Releases all leases and ends the session, if there is one.</summary>
     public async ValueTask EndAsync()
     {
         Receipt?[] left = [.. partitions.Concat(forgotten).SelectMany(static one => one.Value.All.Select(range => (Receipt?)ReceiptOf(one.Key, range)))];
@@ -132,11 +132,12 @@ internal sealed class ShareSession(IGroupRequests groups)
     {
         if (left.Length > 0)
         {
-            await groups.SettleAsync(new SettleRequest(group, Settlement.Extend, left, Delay: TimeSpan.Zero), CancellationToken.None); // what fails comes back when its lease is over
+            // If this fails, the messages are redelivered when their leases expire.
+            await groups.SettleAsync(new SettleRequest(group, Settlement.Extend, left, Delay: TimeSpan.Zero), CancellationToken.None);
         }
     }
 
-    /// <summary>Finds what is meant by offsets with the same fate, one run after the other.</summary>
+    /// <summary>Converts each run of offsets with the same acknowledgement type into receipts.</summary>
     private static KafkaError Take(HeldMessages? held, TopicPartition partition, in Acknowledgement one, Dictionary<Settlement, List<Receipt?>> orders)
     {
         KafkaError error = KafkaError.None;
@@ -161,7 +162,7 @@ internal sealed class ShareSession(IGroupRequests groups)
             int count = held?.Take(first, end, range => Of(orders, settlement).Add(ReceiptOf(partition, range))) ?? 0;
             if (kind != 0 && count < end - first)
             {
-                error = KafkaError.InvalidRecordState; // some of it is somebody else's by now, or never was the consumer's
+                error = KafkaError.InvalidRecordState; // the consumer lost some of these leases, or never held them
             }
 
             from = to;

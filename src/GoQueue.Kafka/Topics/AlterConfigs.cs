@@ -46,13 +46,13 @@ internal sealed partial class IncrementalAlterConfigsRequest
     }
 }
 
-/// <param name="Operation">As Kafka numbers them: 0 set, 1 unset, 2 and 3 for lists.</param>
+/// <param name="Operation">Kafka's operation code: 0 set, 1 delete, 2 and 3 list operations.</param>
 internal readonly record struct ConfigChange(string Name, byte Operation, string? Value)
 {
     public const byte Set = 0;
     public const byte Unset = 1;
 
-    /// <summary>Changes the settings of a topic, in this order.</summary>
+    /// <summary>Applies the changes to a topic's settings, in order.</summary>
     public static async ValueTask<(KafkaError Error, string? Why)> AlterAsync(byte kind, string name, IEnumerable<ConfigChange> changes, bool isDryRun, IKafkaBroker broker, ClientNames names, CancellationToken gone)
     {
         if (kind != DescribeConfigsRequest.OfTopic)

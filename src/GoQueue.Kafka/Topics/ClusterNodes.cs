@@ -6,11 +6,11 @@ using GoQueue.Metadata.Brokers;
 
 namespace GoQueue.Kafka.Topics;
 
-/// <summary>A node that Kafka clients can go to.</summary>
-/// <param name="IsFenced">It is not heard of.</param>
+/// <summary>A node that Kafka clients can connect to.</summary>
+/// <param name="IsFenced">The node has stopped sending heartbeats.</param>
 internal readonly record struct ReachableNode(int Number, Endpoint At, string? Rack, bool IsFenced);
 
-/// <summary>The nodes as Kafka clients see them. Any thread.</summary>
+/// <summary>The cluster's nodes as presented to Kafka clients. Thread-safe.</summary>
 internal sealed class ClusterNodes(IKafkaBroker broker)
 {
     private volatile NodeNumbers numbers = new([]);
@@ -30,8 +30,8 @@ internal sealed class ClusterNodes(IKafkaBroker broker)
         }
     }
 
-    /// <summary>The asked node among them, whatever the others think of it.</summary>
-    /// <param name="withFenced">Those that are not heard of, too.</param>
+    /// <summary>Returns the reachable nodes, including this node even if it is fenced.</summary>
+    /// <param name="withFenced">Whether to include other fenced nodes.</param>
     public IReadOnlyList<ReachableNode> Reachable(bool withFenced = false)
     {
         NodeNumbers known = Numbers;
@@ -48,14 +48,17 @@ internal sealed class ClusterNodes(IKafkaBroker broker)
         return reachable;
     }
 
-    /// <summary>Any live node takes what clients have for the controller, and passes it on: the asked one, which is surely there.</summary>
+    /// <summary>
+    /// Returns the node to advertise as the controller. Any live node forwards controller requests, so this node is preferred: it is known
+    /// to be up.
+    /// </summary>
     public int Controller(IReadOnlyList<ReachableNode> reachable)
     {
         int self = Numbers.Of(broker.Self);
         return reachable.Any(node => node.Number == self) ? self : reachable.Count > 0 ? reachable[0].Number : -1;
     }
 
-    /// <summary>The asked node; null until it is registered.</summary>
+    /// <summary>Returns this node, or null until it is registered.</summary>
     public ReachableNode? Self()
     {
         int self = Numbers.Of(broker.Self);
@@ -70,7 +73,10 @@ internal sealed class ClusterNodes(IKafkaBroker broker)
         return null;
     }
 
-    /// <summary>The node for a transactional id: whoever is asked says the same, because some clients ask before every request, and a transaction belongs to one connection.</summary>
+    /// <summary>
+    /// Returns the coordinator of a transactional ID. All nodes must agree, because some clients look it up before every request and a
+    /// transaction is bound to one connection.
+    /// </summary>
     public ReachableNode? CoordinatorOf(string transactionalId)
     {
         ReachableNode? best = null;

@@ -40,7 +40,7 @@ internal sealed partial class CreateTopicsRequest
                 "manual replica assignment is not supported; specify a replication factor instead", null);
         }
 
-        // Whoever creates topics this way writes to them with Kafka clients, most of which place keys so.
+        // A topic created through this API is written by Kafka clients, most of which partition by murmur2.
         TopicSettingsPatch patch = new() { ReplicationFactor = wanted.Replicas < 0 ? null : wanted.Replicas, Partitioner = Partitioner.Murmur2 };
         foreach (Config config in wanted.Configs)
         {
@@ -70,7 +70,7 @@ internal sealed partial class CreateTopicsRequest
 
 internal static class AdminErrors
 {
-    /// <summary>Clients repeat an administrative request for the controller's sake only.</summary>
+    /// <summary>Maps the error of an admin request. Clients retry these requests only on NOT_CONTROLLER.</summary>
     public static KafkaError ToAdminError(this ErrorCode code) => code switch
     {
         ErrorCode.MetadataUnavailable or ErrorCode.Overloaded or ErrorCode.ShuttingDown => KafkaError.NotController,

@@ -4,7 +4,7 @@ namespace GoQueue.Kafka.Topics;
 
 internal sealed partial class DescribeAclsRequest
 {
-    /// <summary>Tools take this for a cluster whose rules are elsewhere, and hide their pages about them.</summary>
+    /// <summary>Responds with SECURITY_DISABLED. Tools then assume that ACLs are managed elsewhere and hide their ACL pages.</summary>
     public static void Refuse(Answer to) => new DescribeAclsResponse
     {
         Error = KafkaError.SecurityDisabled, Why =

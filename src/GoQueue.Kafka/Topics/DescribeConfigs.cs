@@ -13,7 +13,7 @@ internal sealed partial class DescribeConfigsRequest
     private const byte SetForNode = 4;
     private const byte Unset = 5;
 
-    /// <summary>What nobody set is a default, or tools that compare see a difference.</summary>
+    /// <summary>Returns the config source. Unchanged settings must be reported as defaults, or tools detect configuration drift.</summary>
     public static byte SourceOf(TopicConfig config, TopicSettings topic) => config.Read(topic) == config.Default(topic) ? Unset : SetForTopic;
 
     public void Write(Answer to, IKafkaBroker broker, ClientNames names, IKafkaClient client, ClusterNodes nodes) =>
@@ -42,7 +42,10 @@ internal sealed partial class DescribeConfigsRequest
         };
     }
 
-    /// <summary>What tools look for before they offer to do something. Other settings of nodes have names of their own (goqueue config).</summary>
+    /// <summary>
+    /// Returns the broker configs that tools check before offering a feature. Other node settings have their own names (<c>goqueue
+    /// config</c>).
+    /// </summary>
     private static DescribeConfigsResponse.Config[] ConfigsOf(IKafkaBroker broker, ClusterNodes nodes) =>
     [
         Fixed("auto.create.topics.enable", "false", SetForNode, 1),

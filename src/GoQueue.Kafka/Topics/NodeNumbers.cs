@@ -5,8 +5,8 @@ using GoQueue.Metadata.Brokers;
 namespace GoQueue.Kafka.Topics;
 
 /// <summary>
-/// The numbers by which Kafka clients know nodes: that at the end of a node's name (<c>broker-2</c> is 2), else one made from the name. They follow from the names alone, so that every node
-/// says the same without anything being kept.
+/// Maps node names to numeric Kafka broker IDs: the name's numeric suffix (<c>broker-2</c> is 2), or else a hash of the name. The IDs
+/// depend only on the names, so all nodes agree without stored state.
 /// </summary>
 internal sealed class NodeNumbers
 {
@@ -33,10 +33,10 @@ internal sealed class NodeNumbers
         }
     }
 
-    /// <summary>Whose numbers these are.</summary>
+    /// <summary>The brokers from which the mapping was built.</summary>
     public IReadOnlyList<BrokerImage> Brokers { get; }
 
-    /// <summary>-1 for a node that is not registered.</summary>
+    /// <summary>Returns a node's broker ID, or -1 if it is not registered.</summary>
     public int Of(NodeId? node) => node is { } known && byNode.TryGetValue(known, out int number) ? number : -1;
 
     public NodeId? Find(int number) => byNumber.TryGetValue(number, out NodeId node) ? node : null;

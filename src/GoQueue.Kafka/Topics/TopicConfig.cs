@@ -3,10 +3,10 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Kafka.Topics;
 
-/// <summary>A setting of topics under Kafka's name.</summary>
-/// <param name="Type">Kafka's number of the kind of value, for tools.</param>
-/// <param name="Read">Its value as Kafka writes it.</param>
-/// <param name="Write">Null when the value makes no sense.</param>
+/// <summary>A topic setting under its Kafka name.</summary>
+/// <param name="Type">Kafka's config type code, for tools.</param>
+/// <param name="Read">Returns the value in Kafka's format.</param>
+/// <param name="Write">Adds a value to a patch. Returns null if the value is invalid.</param>
 internal sealed record TopicConfig(string Name, byte Type, Func<TopicSettings, string> Read, Func<TopicSettingsPatch, string, TopicSettingsPatch?> Write)
 {
     public const byte Boolean = 1;
@@ -19,7 +19,8 @@ internal sealed record TopicConfig(string Name, byte Type, Func<TopicSettings, s
     [
         new("cleanup.policy", List, static topic => topic.CleanupPolicy.ToString().ToLowerInvariant(), static (patch, text) => text switch
         {
-            "delete" or "compact,delete" or "delete,compact" => patch with { CleanupPolicy = CleanupPolicy.Delete }, // of both: what is older goes all the same, and nothing is missing before
+            // "compact,delete" maps to delete: old records still expire, and none is removed earlier.
+            "delete" or "compact,delete" or "delete,compact" => patch with { CleanupPolicy = CleanupPolicy.Delete },
             "compact" => patch with { CleanupPolicy = CleanupPolicy.Compact },
             _ => null,
         }),
@@ -29,7 +30,8 @@ internal sealed record TopicConfig(string Name, byte Type, Func<TopicSettings, s
         Number("segment.ms", Int64, static topic => topic.SegmentMillis, static (patch, value) => patch with { SegmentMillis = value }),
         Number("max.message.bytes", Int32, static topic => topic.MaxMessageBytes, static (patch, value) => patch with { MaxMessageBytes = (int)Math.Clamp(value, int.MinValue, int.MaxValue) }),
         Number("min.insync.replicas", Int32, static topic => topic.MinInSyncReplicas, static (patch, value) => patch with { MinInSyncReplicas = (int)Math.Clamp(value, int.MinValue, int.MaxValue) }),
-        new("compression.type", Text, static _ => "producer", static (patch, text) => text == "producer" ? patch : null), // batches are stored as they come
+        // batches are stored as received
+        new("compression.type", Text, static _ => "producer", static (patch, text) => text == "producer" ? patch : null),
         new("message.timestamp.type", Text, static topic => topic.TimestampType == TimestampType.Create ? "CreateTime" : "LogAppendTime", static (patch, text) => text switch
         {
             "CreateTime" => patch with { TimestampType = TimestampType.Create },
@@ -46,11 +48,11 @@ internal sealed record TopicConfig(string Name, byte Type, Func<TopicSettings, s
 
     public static TopicConfig? Find(string name) => All.FirstOrDefault(one => one.Name == name);
 
-    /// <summary>What holds when nobody sets it.</summary>
-    /// <param name="topic">The minimum in sync follows from its replicas.</param>
+    /// <summary>Returns the default value.</summary>
+    /// <param name="topic">Its replication factor determines the default minimum ISR.</param>
     public string Default(TopicSettings topic) => Read(TopicSettings.Default with { MinInSyncReplicas = topic.ReplicationFactor >= 3 ? 2 : 1 });
 
-    /// <summary>Sets one more in a patch; else says in words what is wrong.</summary>
+    /// <summary>Adds a setting to a patch. Returns an error message, or null on success.</summary>
     public static string? Set(ref TopicSettingsPatch patch, string name, string? value)
     {
         if (Find(name) is not { } config)

@@ -7,7 +7,9 @@ using GoQueue.Metadata.Access;
 
 namespace GoQueue.Kafka.Transactions;
 
-/// <remarks>Positions stand in the partitions that they are about, which register themselves.</remarks>
+/// <remarks>
+/// Committed offsets are stored in the partitions they refer to, and those partitions register with the transaction themselves.
+/// </remarks>
 internal sealed partial class AddOffsetsToTxnRequest
 {
     public async ValueTask AnswerAsync(Answer to, ClientNames names, KeptTransactions transactions, CancellationToken gone)

@@ -28,7 +28,8 @@ internal sealed partial class AddPartitionsToTxnRequest
             all = (await transactions.RegisterAsync(id, new ProducerIdentity(new ProducerId(Producer), Epoch), partitions, gone)).Code.ToTransactionError();
         }
 
-        new AddPartitionsToTxnResponse { Topics = [.. Topics.Select((topic, i) => Show(topic, all != KafkaError.None ? all : errors[i] != KafkaError.None || isFine ? errors[i] : KafkaError.OperationNotAttempted))] }.Write(to); // all of them or none
+        // Either all partitions are added or none.
+        new AddPartitionsToTxnResponse { Topics = [.. Topics.Select((topic, i) => Show(topic, all != KafkaError.None ? all : errors[i] != KafkaError.None || isFine ? errors[i] : KafkaError.OperationNotAttempted))] }.Write(to);
     }
 
     private static AddPartitionsToTxnResponse.Topic Show(Topic topic, KafkaError error) =>

@@ -7,20 +7,24 @@ using GoQueue.Metadata.Transactions;
 namespace GoQueue.Kafka.Transactions;
 
 /// <summary>
-/// Transactions of clients that get another epoch with each end (version 2 of them, KIP-890), which is how the broker's own are: what such a client names is the transaction itself, and the leaders of
-/// partitions tell the coordinator of them. Older clients keep one identity (<see cref="KeptTransactions"/>).
+/// Supports transaction protocol version 2 (KIP-890), which bumps the producer epoch after every transaction, like the broker's native
+/// protocol. The producer ID and epoch identify the transaction, and leaders register their partitions with the coordinator. Older clients
+/// keep one epoch (<see cref="KeptTransactions"/>).
 /// </summary>
 internal static class RaisedTransaction
 {
-    /// <summary>What clients look for.</summary>
+    /// <summary>The <c>transaction.version</c> feature level that clients check.</summary>
     public const short Feature = 2;
 
-    /// <summary>From these versions on a request is one of such a client.</summary>
+    /// <summary>The first request versions that imply transaction protocol version 2.</summary>
     public const short FirstProduce = 12;
     public const short FirstEnd = 5;
     public const short FirstCommit = 5;
 
-    /// <summary>What a client exchanges that did not hear how its transaction ended, and with it of its next identity: that one. Whether it still may is for the broker to say.</summary>
+    /// <summary>
+    /// Returns the identity to re-initialize. If the client missed the EndTxn response, this is the bumped epoch that the response
+    /// contained. The broker still decides whether to accept it.
+    /// </summary>
     public static async ValueTask<ProducerIdentity> NewestAsync(ITransactionRequests transactions, string id, ProducerIdentity known, CancellationToken gone)
     {
         TransactionId client = new(known.Id, known.Epoch);
@@ -29,6 +33,6 @@ internal static class RaisedTransaction
             : known;
     }
 
-    /// <summary>What leads such a client to the end of its transaction, and then on with a new one.</summary>
+    /// <summary>Maps an error so that a version 2 client aborts an ended transaction and starts a new one.</summary>
     public static KafkaError ToRaisedError(this ErrorCode code) => code == ErrorCode.TransactionEnded ? KafkaError.TransactionAbortable : code.ToKafka();
 }

@@ -59,12 +59,12 @@ internal sealed partial class TxnOffsetCommitRequest
 
         return KafkaError.None;
 
-        // Older clients are not told of a foreign identity, which some take for the end of the producer: so they abort.
+        // Some older clients treat a producer identity error as fatal, so they get an error that makes them abort instead.
         KafkaError Tell(ErrorCode code) => code != ErrorCode.TransactionEnded ? code.ToGroupError()
             : !isRaised ? KafkaError.UnknownMemberId : KafkaError.TransactionAbortable;
     }
 
-    /// <summary>Whoever has the partition, when the client does not say which member it is.</summary>
+    /// <summary>Returns the committing member, or the partition's owner if the request has no member ID.</summary>
     private MemberIdentity? Committer(IKafkaBroker broker, string group, TopicPartition partition)
     {
         if (MemberId.Length > 0)

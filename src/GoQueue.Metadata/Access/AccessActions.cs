@@ -1,23 +1,25 @@
 namespace GoQueue.Metadata.Access;
 
-/// <summary>What is done to a resource. Rules name one or several, a request needs one. Numbers are part of the format.</summary>
+/// <summary>
+/// The operations on a resource. An ACL names one or more; a request needs one. The numbers are part of the stored format.
+/// </summary>
 [Flags]
 public enum AccessActions : short
 {
     None = 0,
 
-    /// <summary>See that it exists, its settings and its figures. Whoever may do anything else may do this.</summary>
+    /// <summary>View a resource, its settings and its statistics. Implied by every other permission.</summary>
     Describe = 1,
 
-    /// <summary>Write messages; of a transactional id: use it.</summary>
+    /// <summary>Write messages to a topic, or use a transactional id.</summary>
     Publish = 2,
 
-    /// <summary>Read messages; of a group: read as a part of it, and move its positions by reading.</summary>
+    /// <summary>Read messages from a topic, or consume as part of a group and commit its offsets.</summary>
     Consume = 4,
 
     Create = 8,
 
-    /// <summary>Change settings; of a group: pause it and set its positions; of a transactional id: end its transaction for it.</summary>
+    /// <summary>Change settings, pause a group or reset its offsets, or end a transaction on behalf of its producer.</summary>
     Alter = 16,
 
     Delete = 32,

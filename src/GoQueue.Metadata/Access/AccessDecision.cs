@@ -1,9 +1,11 @@
 namespace GoQueue.Metadata.Access;
 
-/// <summary>Whether something may be done, and which rule says so; no rule means that nothing allows it.</summary>
+/// <summary>
+/// The result of an authorization check and the ACL that determined it. A denial without an ACL means that no ACL allows the operation.
+/// </summary>
 public readonly record struct AccessDecision(bool IsAllowed, AccessRule? Rule)
 {
-    /// <summary>It is another tenant's, whatever rules say.</summary>
+    /// <summary>True if access is denied, regardless of ACLs, because the resource belongs to another tenant.</summary>
     public bool IsForeign { get; init; }
 
     public override string ToString() => Rule is null

@@ -3,10 +3,10 @@ using GoQueue.Metadata.Tenants;
 
 namespace GoQueue.Metadata.Access;
 
-/// <summary>An API key as the cluster remembers it: the secret itself is nowhere.</summary>
+/// <summary>An API key as stored in the metadata. The secret itself is never stored.</summary>
 public sealed record AccessKey
 {
-    /// <summary>Tenant of everything that was there before tenants.</summary>
+    /// <summary>The tenant of all resources that predate tenants.</summary>
     public const string DefaultTenant = TenantName.Default;
 
     public const int IdLength = 12;
@@ -18,37 +18,40 @@ public sealed record AccessKey
 
     public const int MaxRoles = 100;
 
-    /// <summary>The public part of the key: 12 of A-Z a-z 0-9.</summary>
+    /// <summary>The public part of the key: 12 characters from A-Z a-z 0-9.</summary>
     public required string Id { get; init; }
 
-    /// <summary>Whom it stands for.</summary>
+    /// <summary>The user that the key authenticates.</summary>
     public required string User { get; init; }
 
-    /// <summary>In ordinal order, none twice.</summary>
+    /// <summary>The key's roles, distinct and in ordinal order.</summary>
     public required IReadOnlyList<string> Roles { get; init; }
 
     public string Tenant { get; init; } = DefaultTenant;
 
     public required UnixMillis Created { get; init; }
 
-    /// <summary>From then on it is refused; <see cref="UnixMillis.None"/> for never.</summary>
+    /// <summary>The expiry time; <see cref="UnixMillis.None"/> if the key never expires.</summary>
     public UnixMillis Expires { get; init; } = UnixMillis.None;
 
-    /// <summary>Drawn for this key.</summary>
+    /// <summary>A random salt generated for this key.</summary>
     public required byte[] Salt { get; init; }
 
-    /// <summary>SHA-256 over the salt and the secret. The secret has 256 random bits, so that nothing is gained by a slow function.</summary>
+    /// <summary>SHA-256 of the salt and the secret. The secret has 256 random bits, so a slow hash would add no security.</summary>
     public required byte[] Hash { get; init; }
 
     /// <summary>
-    /// By which logins with SCRAM are checked (RFC 5802): stored key and server key for SHA-256, then for SHA-512. None of them tells the secret. Empty for a key that is older than that.
+    /// The SCRAM credentials (RFC 5802): the stored key and server key for SHA-256, then for SHA-512. None of them reveals the secret.
+    /// Empty for keys created before SCRAM support.
     /// </summary>
     public byte[] Scram { get; init; } = [];
 
-    /// <summary>Common name of the client certificates that stand for this key, whose secret nobody has then; empty for a key that is sent.</summary>
+    /// <summary>
+    /// The common name of the client certificates that map to this key; no client has such a key's secret. Empty for an ordinary API key.
+    /// </summary>
     public string Certificate { get; init; } = string.Empty;
 
-    /// <summary>Of the cluster: in another tenant than the default one the role is about what is the tenant's own.</summary>
+    /// <summary>True for a cluster admin. Outside the default tenant, the admin role covers only that tenant's resources.</summary>
     public bool IsAdmin => Tenant == DefaultTenant && Roles.Contains(AccessRoles.Admin, StringComparer.Ordinal);
 
     public bool IsExpired(UnixMillis now) => !Expires.IsNone && Expires.Value <= now.Value;
@@ -70,6 +73,6 @@ public sealed record AccessKey
         return fault is null ? null : new Error(ErrorCode.InvalidArgument, fault);
     }
 
-    /// <summary>Says nothing that helps to guess.</summary>
+    /// <summary>Describes the key without any secret material.</summary>
     public override string ToString() => $"key {Id} of {User}";
 }

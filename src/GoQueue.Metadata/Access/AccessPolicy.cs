@@ -6,8 +6,9 @@ using GoQueue.Metadata.Transactions;
 namespace GoQueue.Metadata.Access;
 
 /// <summary>
-/// The rules, made ready for questions: immutable, and an answer costs a few look-ups however many rules for exact names there are. What no rule allows is denied, and a rule
-/// that denies is stronger than any that allow. Dead letters belong to their topic: a rule for <c>orders</c> is one for <c>orders.dlq</c> too.
+/// An immutable index of the ACLs for authorization checks. A check needs a few lookups, regardless of the number of exact-name ACLs.
+/// Access is denied by default, and a deny ACL overrides any allow ACL. A topic's ACLs also cover its dead-letter topic: an ACL for
+/// <c>orders</c> applies to <c>orders.dlq</c>.
 /// </summary>
 public sealed class AccessPolicy
 {
@@ -23,11 +24,14 @@ public sealed class AccessPolicy
         bySubject = all.GroupBy(static rule => rule.Subject).ToFrozenDictionary(static subject => subject.Key, static subject => new SubjectRules([.. subject]));
     }
 
-    /// <param name="user">Who asks.</param>
-    /// <param name="roles">That the credential gives; rules may give more.</param>
-    /// <param name="tenant">Of the credential. Nobody has any right to what is another tenant's, but for admins of the default one, who are above tenants. The cluster is the default one's.</param>
-    /// <param name="action">One.</param>
-    /// <param name="name">Of the resource with its tenant before it, whether or not it exists; empty for the cluster.</param>
+    /// <param name="user">The caller's user name.</param>
+    /// <param name="roles">The roles from the credential. ACLs may grant more.</param>
+    /// <param name="tenant">
+    /// The credential's tenant. Only admins of the default tenant can access another tenant's resources. The cluster resource belongs to
+    /// the default tenant.
+    /// </param>
+    /// <param name="action">A single operation.</param>
+    /// <param name="name">The resource name with its tenant prefix; empty for the cluster. The resource need not exist.</param>
     public AccessDecision Decide(string user, IReadOnlyList<string> roles, string tenant, AccessActions action, ResourceKind kind, string name)
     {
         // The brokers' own transactions move the dead letters of every tenant, although their ids have no tenant prefix.
@@ -77,7 +81,9 @@ public sealed class AccessPolicy
     {
         private readonly string? source = kind == ResourceKind.Topic ? DeadLetterTopic.SourceOf(name) : null;
 
-        /// <summary>Of a pattern of topics, what stands before its first *: all that may be meant has to be allowed, and nothing of it denied.</summary>
+        /// <summary>
+        /// For a topic pattern, the text before its first *. Every topic that could match must be allowed, and none denied.
+        /// </summary>
         private readonly string? head = kind == ResourceKind.Topic && name.IndexOf('*') is var star and >= 0 ? name[..star] : null;
         private AccessRule? allowing;
         private AccessRule? denying;
@@ -156,10 +162,10 @@ public sealed class AccessPolicy
                 .ToFrozenDictionary(static same => same.Key, static same => same.ToArray());
         }
 
-        /// <summary>The rule that makes this user an admin.</summary>
+        /// <summary>The ACL that grants this user the admin role.</summary>
         public AccessRule? Admin { get; }
 
-        /// <summary>That rules give to this user.</summary>
+        /// <summary>The roles that ACLs grant to this user.</summary>
         public string[] Roles { get; }
 
         public AccessRule[] Prefixes { get; }

@@ -5,7 +5,10 @@ using GoQueue.Metadata.Commands;
 
 namespace GoQueue.Metadata.Access;
 
-/// <summary>Keys and rules of an image. Immutable, and another object only when one of them changed: whoever has decided something by it compares the reference.</summary>
+/// <summary>
+/// The API keys and ACLs of an image. Immutable. The instance changes only when a key or ACL changes, so cached decisions can be validated
+/// by reference comparison.
+/// </summary>
 public sealed class AccessRegistry
 {
     public const int MaxKeys = 10_000;
@@ -28,26 +31,26 @@ public sealed class AccessRegistry
 
     public int RuleCount => rules.Count;
 
-    /// <summary>In ordinal order of their ids.</summary>
+    /// <summary>The keys in ordinal order of their ids.</summary>
     public IEnumerable<AccessKey> Keys => keys.Values;
 
-    /// <summary>The oldest first.</summary>
+    /// <summary>The ACLs, oldest first.</summary>
     public IEnumerable<AccessRule> Rules => rules.Values;
 
-    /// <summary>The id of the rule that comes next; none is used twice.</summary>
+    /// <summary>The id of the next ACL. Ids are never reused.</summary>
     internal long NextRule { get; }
 
-    /// <summary>Somebody is an admin for as long as nobody changes that here. Linear in keys and rules.</summary>
+    /// <summary>True if there is an admin whose access does not expire. Takes linear time in keys and ACLs.</summary>
     internal bool HasLastingAdmin => Keys.Any(static key => key.IsAdmin && key.Expires.IsNone) || Rules.Any(static rule => rule.GrantedRole == AccessRoles.Admin);
 
     public bool TryGetKey(string id, [MaybeNullWhen(false)] out AccessKey key) => keys.TryGetValue(id, out key);
 
-    /// <summary>The key that certificates with this common name stand for; null when there is none. Linear in keys.</summary>
+    /// <summary>Returns the key mapped to a certificate's common name, or null. Takes linear time in keys.</summary>
     public AccessKey? OfCertificate(string name) => name.Length == 0 ? null : Keys.FirstOrDefault(key => key.Certificate == name);
 
     public bool TryGetRule(long id, [MaybeNullWhen(false)] out AccessRule rule) => rules.TryGetValue(id, out rule);
 
-    /// <summary>Codes: PreconditionFailed.</summary>
+    /// <summary>Returns the registry with the change applied, or <c>PreconditionFailed</c>.</summary>
     internal Result<AccessRegistry> With(AccessChange change) => change switch
     {
         AccessChange.AddKey { Key: var key } => keys.ContainsKey(key.Id) ? Failed($"key {key.Id} already exists")
@@ -67,7 +70,7 @@ public sealed class AccessRegistry
         _ => throw new InvariantViolationException($"change {change.GetType().Name} has no rule"),
     };
 
-    /// <summary>As a snapshot has them. Null when something is out of order or there twice.</summary>
+    /// <summary>Builds the registry from a snapshot. Returns null if entries are invalid, unsorted or duplicated.</summary>
     internal static AccessRegistry? Of(IReadOnlyList<AccessKey> keys, IReadOnlyList<AccessRule> rules, long nextRule)
     {
         bool isFine = nextRule >= 1 && (rules.Count == 0 || rules[^1].Id < nextRule);

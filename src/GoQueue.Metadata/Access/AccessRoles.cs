@@ -2,24 +2,24 @@ using static GoQueue.Metadata.Access.AccessActions;
 
 namespace GoQueue.Metadata.Access;
 
-/// <summary>The roles that are there from the start. Other names may be used too: a role is what rules say of it.</summary>
+/// <summary>The built-in roles. Other role names are allowed; ACLs define their permissions.</summary>
 public static class AccessRoles
 {
-    /// <summary>Everything, keys and rules included; no rule denies an admin anything.</summary>
+    /// <summary>Full access, including keys and ACLs. Deny ACLs do not apply to admins.</summary>
     public const string Admin = "admin";
 
-    /// <summary>Runs the cluster, and sees no messages.</summary>
+    /// <summary>Operates the cluster, but cannot read messages.</summary>
     public const string Operator = "operator";
 
     public const string Producer = "producer";
     public const string Consumer = "consumer";
 
-    /// <summary>Sees what there is, and no messages.</summary>
+    /// <summary>Views resources, but cannot read messages.</summary>
     public const string Viewer = "viewer";
 
     public static readonly IReadOnlyList<string> All = [Admin, Operator, Producer, Consumer, Viewer];
 
-    /// <summary>What they come to, beside the admin's.</summary>
+    /// <summary>The ACLs that define the built-in roles other than admin.</summary>
     internal static readonly AccessRule[] Rules =
     [
         Of(Operator, Describe | Alter, ResourceKind.Cluster),

@@ -3,11 +3,12 @@ using GoQueue.Core;
 namespace GoQueue.Metadata.Access;
 
 /// <summary>
-/// Who may, or must not, do what to which resources. The resource need not exist. A rule with <see cref="GrantedRole"/> gives a user a role instead, and has nothing else.
+/// An ACL entry that allows or denies operations on resources, which need not exist. An entry with <see cref="GrantedRole"/> only assigns a
+/// role to a user.
 /// </summary>
 public sealed record AccessRule
 {
-    /// <summary>Names it in the cluster: the metadata version that it came with, and its place in that command. 0 for what is built in.</summary>
+    /// <summary>The cluster-wide id, assigned in sequence when the ACL is added. 0 for built-in ACLs.</summary>
     public long Id { get; init; }
 
     public required AccessSubject Subject { get; init; }
@@ -18,12 +19,12 @@ public sealed record AccessRule
 
     public ResourceKind Resource { get; init; }
 
-    /// <summary>Of the resource, or how it begins; case counts. Empty with <see cref="IsPrefix"/>: all.</summary>
+    /// <summary>The case-sensitive resource name or prefix. An empty name with <see cref="IsPrefix"/> matches all resources.</summary>
     public string Name { get; init; } = string.Empty;
 
     public bool IsPrefix { get; init; }
 
-    /// <summary>Null for an ordinary rule.</summary>
+    /// <summary>The role to assign; null for an ordinary ACL.</summary>
     public string? GrantedRole { get; init; }
 
     public Error? Validate()
@@ -46,7 +47,7 @@ public sealed record AccessRule
         return fault is null ? null : new Error(ErrorCode.InvalidArgument, fault);
     }
 
-    /// <summary>As the command line and the log write it.</summary>
+    /// <summary>Formats the ACL for the CLI and for logs.</summary>
     public override string ToString()
     {
         if (GrantedRole is { } role)

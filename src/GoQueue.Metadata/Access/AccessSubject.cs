@@ -1,6 +1,6 @@
 namespace GoQueue.Metadata.Access;
 
-/// <summary>Whom a rule is about.</summary>
+/// <summary>The principal of an ACL: a user, a role or everyone.</summary>
 /// <param name="Name">Empty for everyone.</param>
 public readonly record struct AccessSubject(SubjectKind Kind, string Name)
 {
@@ -12,7 +12,10 @@ public readonly record struct AccessSubject(SubjectKind Kind, string Name)
 
     public static AccessSubject Role(string name) => new(SubjectKind.Role, name);
 
-    /// <summary>Null for a name that users and roles may have: 1 to 249 characters, none of them a control character, without spaces at the ends.</summary>
+    /// <summary>
+    /// Returns null for a valid user or role name, or else the reason. A name has 1 to 249 characters, no control characters and no leading
+    /// or trailing spaces.
+    /// </summary>
     public static string? FindFault(string? name) => name switch
     {
         null or "" => "the name is empty",
@@ -24,7 +27,7 @@ public readonly record struct AccessSubject(SubjectKind Kind, string Name)
 
     public bool IsValid => Kind == SubjectKind.Everyone ? Name.Length == 0 : Enum.IsDefined(Kind) && FindFault(Name) is null;
 
-    /// <summary>As the command line and the log write it.</summary>
+    /// <summary>Formats the principal for the CLI and for logs.</summary>
     public override string ToString() => Kind switch
     {
         SubjectKind.User => $"user {Name}",
@@ -33,7 +36,7 @@ public readonly record struct AccessSubject(SubjectKind Kind, string Name)
     };
 }
 
-/// <summary>Numbers are part of the format.</summary>
+/// <summary>The type of a principal. The numbers are part of the stored format.</summary>
 public enum SubjectKind : byte
 {
     Everyone = 0,

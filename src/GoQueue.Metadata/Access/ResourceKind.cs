@@ -1,15 +1,15 @@
 namespace GoQueue.Metadata.Access;
 
-/// <summary>What rules are about. Numbers are part of the format.</summary>
+/// <summary>The resource type of an ACL. The numbers are part of the stored format.</summary>
 public enum ResourceKind : byte
 {
-    /// <summary>In a rule: all of them. Nothing is of this kind.</summary>
+    /// <summary>A wildcard that matches all resource types. Used only in ACLs.</summary>
     Any = 0,
 
-    /// <summary>Nodes, where partitions are, settings of the cluster. It has no name.</summary>
+    /// <summary>Nodes, partition placement and cluster settings. This resource has no name.</summary>
     Cluster = 1,
 
-    /// <summary>With its messages, also delayed ones, its schedules, and its dead letters.</summary>
+    /// <summary>A topic, including its messages, delayed messages, schedules and dead letters.</summary>
     Topic = 2,
 
     Group = 3,

@@ -4,20 +4,20 @@ using GoQueue.Core.Peers;
 
 namespace GoQueue.Metadata.Brokers;
 
-/// <summary>Where a broker listens, as others reach it.</summary>
-/// <param name="Peer">Other brokers.</param>
-/// <param name="Http">REST clients.</param>
-/// <param name="Grpc">gRPC clients.</param>
+/// <summary>A broker's advertised endpoints.</summary>
+/// <param name="Peer">The endpoint for other brokers.</param>
+/// <param name="Http">The endpoint for REST clients.</param>
+/// <param name="Grpc">The endpoint for gRPC clients.</param>
 public sealed record BrokerEndpoints(Endpoint Peer, Endpoint Http, Endpoint Grpc)
 {
-    /// <summary>Kafka clients; null when it has no listener for them.</summary>
+    /// <summary>The endpoint for Kafka clients; null if the broker has no Kafka listener.</summary>
     public Endpoint? Kafka { get; init; }
 
     public Error? Validate() => Peer.Validate() ?? Http.Validate() ?? Grpc.Validate() ?? Kafka?.Validate();
 }
 
 /// <param name="Host">A DNS name or IP address, 1 to 253 ASCII characters.</param>
-/// <param name="Port">0 when it does not listen, else 1 to 65535.</param>
+/// <param name="Port">1 to 65535, or 0 if there is no listener.</param>
 public sealed record Endpoint(string Host, int Port)
 {
     public const int MaxHostLength = 253;
@@ -28,6 +28,6 @@ public sealed record Endpoint(string Host, int Port)
             : new Error(ErrorCode.InvalidArgument,
                 $"an endpoint must have a host of 1 to {MaxHostLength} ASCII characters and a port up to 65535, not '{this}'");
 
-    /// <summary>As clients use it.</summary>
+    /// <summary>Formats the endpoint as <c>host:port</c>.</summary>
     public override string ToString() => HostPort.Text(Host, Port);
 }

@@ -2,37 +2,41 @@ using GoQueue.Core;
 
 namespace GoQueue.Metadata.Brokers;
 
-/// <summary>One registered broker as the metadata log knows it. Immutable.</summary>
+/// <summary>The metadata of one registered broker. Immutable.</summary>
 public sealed record BrokerImage
 {
     public required NodeId Node { get; init; }
 
-    /// <summary>Of its data directory. Another one than before: it lost what it had.</summary>
+    /// <summary>The incarnation of the broker's data directory. A changed value means that the broker lost its data.</summary>
     public required Guid Incarnation { get; init; }
 
-    /// <summary>Of this registration.</summary>
+    /// <summary>The epoch of this registration.</summary>
     public required BrokerEpoch Epoch { get; init; }
 
     public required BrokerEndpoints Endpoints { get; init; }
 
-    /// <summary>Where it stands, for placing replicas apart; null when not told.</summary>
+    /// <summary>The rack, for rack-aware replica placement; null if not configured.</summary>
     public string? Rack { get; init; }
 
-    /// <summary>It may not lead, and may not join an ISR: just registered, or not heard of.</summary>
+    /// <summary>True if the broker has just registered or has missed its heartbeats. A fenced broker cannot lead or join an ISR.</summary>
     public bool IsFenced { get; init; }
 
-    /// <summary>An operator wants it empty: it gets no new replicas and no leaderships, and its replicas move away.</summary>
+    /// <summary>
+    /// True if an operator is draining the broker. It gets no new replicas or leaderships, and its replicas are moved away.
+    /// </summary>
     public bool IsDraining { get; init; }
 
-    /// <summary>It is about to stop: its leaders move away and it joins no ISR until it registers anew.</summary>
+    /// <summary>
+    /// True during a controlled shutdown. The broker's leaderships are moved away, and it joins no ISR until it registers again.
+    /// </summary>
     public bool IsStopping { get; init; }
 
-    /// <summary>It may lead.</summary>
+    /// <summary>True if the broker may lead partitions.</summary>
     public bool MayLead => !IsFenced && !IsStopping;
 
-    /// <summary>It may be added to an ISR (R6).</summary>
+    /// <summary>True if the broker may be added to an ISR (R6).</summary>
     public bool MayJoinInSync => !IsFenced && !IsStopping;
 
-    /// <summary>New replicas may be placed on it.</summary>
+    /// <summary>True if new replicas may be placed on the broker.</summary>
     public bool MayHostNew => !IsFenced && !IsStopping && !IsDraining;
 }

@@ -7,7 +7,7 @@ namespace GoQueue.Metadata.Brokers;
 /// <summary>The brokers of an image, by node id in ordinal order. Immutable.</summary>
 internal sealed class BrokerRegistry
 {
-    /// <summary>Each costs every other one a heartbeat to the controller and links to those it replicates with.</summary>
+    /// <summary>The maximum number of brokers. Each adds heartbeats to the controller and connections to its replication peers.</summary>
     public const int MaxBrokers = 1000;
 
     public static readonly BrokerRegistry Empty = new(ImmutableSortedDictionary<NodeId, BrokerImage>.Empty);
@@ -19,7 +19,7 @@ internal sealed class BrokerRegistry
 
     public int Count => byNode.Count;
 
-    /// <summary>Two readers may both make it at first; the lists are equal, so either may stay.</summary>
+    /// <summary>The brokers sorted by node id, built lazily. Racing readers build equal lists, so no lock is needed.</summary>
     public IReadOnlyList<BrokerImage> InOrder => inOrder ??= [.. byNode.Values];
 
     public bool TryGet(NodeId node, [MaybeNullWhen(false)] out BrokerImage broker) => byNode.TryGetValue(node, out broker);

@@ -2,13 +2,13 @@ using GoQueue.Core;
 
 namespace GoQueue.Metadata.Cluster;
 
-/// <summary>The rule for cluster and node ids: 1 to 64 of <c>[A-Za-z0-9._-]</c>.</summary>
+/// <summary>Validates cluster and node ids: 1 to 64 characters from <c>[A-Za-z0-9._-]</c>.</summary>
 public static class ClusterName
 {
     public const int MaxLength = 64;
 
-    /// <summary>Null when the id is fine, else the refusal.</summary>
-    /// <param name="what">What is named, for the message: "cluster id", "node id".</param>
+    /// <summary>Returns null if the id is valid, or else the error.</summary>
+    /// <param name="what">The kind of id, for the error message: "cluster id", "node id".</param>
     public static Error? Validate(string? id, string what)
     {
         if (string.IsNullOrEmpty(id) || id.Length > MaxLength)

@@ -4,15 +4,15 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Metadata.Commands;
 
 /// <summary>
-/// Adds partitions to a topic by cutting key ranges of those there are. Preconditions: the topic is still at the version this was based on, and the
-/// ranges of all partitions together still hold every hash once (Z1). Keys of a cut range go to the new partition from then on; what was
-/// published of them before stays where it is, and <see cref="PartitionOrigin"/> says where that is.
+/// Adds partitions to a topic by splitting the key ranges of existing ones. Preconditions: the topic has the expected version, and the
+/// resulting ranges cover every hash exactly once (Z1). New messages for the moved keys go to the new partition. Earlier messages stay
+/// where they are, which <see cref="PartitionOrigin"/> records.
 /// </summary>
-/// <param name="Narrowed">Partitions whose range gets smaller, by index, and what they keep.</param>
-/// <param name="Added">The new partitions; their indexes go on where the topic's end.</param>
+/// <param name="Narrowed">The split partitions with their remaining ranges, sorted by index.</param>
+/// <param name="Added">The new partitions, numbered consecutively after the existing ones.</param>
 public sealed record AddPartitionsCommand(TopicId Topic, long ExpectedVersion, IReadOnlyList<NarrowedRange> Narrowed, IReadOnlyList<PartitionImage> Added) : MetadataCommand
 {
-    /// <summary>The proposer's clock. None in version 1, which did not keep where keys came from.</summary>
+    /// <summary>The time on the proposer's clock. None in version 1, which did not record partition origins.</summary>
     public UnixMillis AddedAt { get; init; } = UnixMillis.None;
 
     public override Error? Validate()
@@ -39,5 +39,5 @@ public sealed record AddPartitionsCommand(TopicId Topic, long ExpectedVersion, I
     }
 }
 
-/// <summary>What a partition keeps of its range.</summary>
+/// <summary>The key range that a partition keeps after a split.</summary>
 public readonly record struct NarrowedRange(PartitionIndex Partition, HashRange Keys);

@@ -2,7 +2,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Metadata.Commands;
 
-/// <summary>Takes the next block of producer ids. Ids are never given out twice; what a node does not use of its block is lost.</summary>
+/// <summary>Allocates the next block of producer ids. Ids are never reused, even if a node leaves part of its block unused.</summary>
 /// <param name="Count">1 to <see cref="MaxCount"/>.</param>
 public sealed record AllocateProducerIdsCommand(int Count) : MetadataCommand
 {

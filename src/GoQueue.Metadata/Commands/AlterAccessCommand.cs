@@ -3,8 +3,8 @@ using GoQueue.Metadata.Access;
 
 namespace GoQueue.Metadata.Commands;
 
-/// <summary>Changes keys and rules, all at once or not at all. Precondition: an admin is left afterwards, if there was one.</summary>
-/// <param name="MayLeaveNoAdmin">The precondition does not count: admins come from elsewhere, such as a token issuer.</param>
+/// <summary>Changes API keys and ACLs atomically. Precondition: the change does not remove the last admin.</summary>
+/// <param name="MayLeaveNoAdmin">Skips the precondition because admins come from an external source, such as a token issuer.</param>
 public sealed record AlterAccessCommand(IReadOnlyList<AccessChange> Changes, bool MayLeaveNoAdmin) : MetadataCommand
 {
     public const int MaxChanges = 1000;
@@ -28,7 +28,7 @@ public sealed record AlterAccessCommand(IReadOnlyList<AccessChange> Changes, boo
     }
 }
 
-/// <summary>One change of keys or rules. A closed set.</summary>
+/// <summary>One change to API keys or ACLs; a closed hierarchy.</summary>
 public abstract record AccessChange
 {
     private AccessChange()
@@ -37,31 +37,31 @@ public abstract record AccessChange
 
     internal abstract Error? Validate();
 
-    /// <summary>Precondition: no key has its id.</summary>
+    /// <summary>Adds a key. Precondition: its id is unused.</summary>
     public sealed record AddKey(AccessKey Key) : AccessChange
     {
         internal override Error? Validate() => Key.Validate();
     }
 
-    /// <summary>The key counts until then, or as long as before when that is shorter. Precondition: it exists.</summary>
+    /// <summary>Sets a key's expiry time, unless the key already expires earlier. Precondition: the key exists.</summary>
     public sealed record ExpireKey(string Id, UnixMillis At) : AccessChange
     {
         internal override Error? Validate() => AccessKey.ValidateId(Id) ?? (At.Value >= 0 ? null : new Error(ErrorCode.InvalidArgument, "the expiry time of the key is invalid"));
     }
 
-    /// <summary>Precondition: the key exists.</summary>
+    /// <summary>Removes a key. Precondition: the key exists.</summary>
     public sealed record RemoveKey(string Id) : AccessChange
     {
         internal override Error? Validate() => AccessKey.ValidateId(Id);
     }
 
-    /// <summary>The state gives it its id. The same rule once more is fine and changes nothing.</summary>
+    /// <summary>Adds an ACL, whose id the state machine assigns. Adding an identical ACL is a no-op.</summary>
     public sealed record AddRule(AccessRule Rule) : AccessChange
     {
         internal override Error? Validate() => Rule.Id == 0 ? Rule.Validate() : new Error(ErrorCode.InvalidArgument, "a new ACL must not have an id");
     }
 
-    /// <summary>Precondition: the rule exists.</summary>
+    /// <summary>Removes an ACL. Precondition: the ACL exists.</summary>
     public sealed record RemoveRule(long Id) : AccessChange
     {
         internal override Error? Validate() => Id > 0 ? null : new Error(ErrorCode.InvalidArgument, $"ACL id {Id} is invalid; ids start at 1");

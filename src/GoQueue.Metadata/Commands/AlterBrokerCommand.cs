@@ -4,10 +4,10 @@ using GoQueue.Metadata.Cluster;
 namespace GoQueue.Metadata.Commands;
 
 /// <summary>
-/// Changes what a broker may do. Precondition: it is registered with this epoch. Its partitions do not change with it; the controller proposes that
-/// with the versions it saw. A state it is in already is fine and changes nothing.
+/// Changes a broker's state. Idempotent. Precondition: the broker is registered with this epoch. Its partitions are unchanged; the
+/// controller proposes those changes separately, with the versions that it observed.
 /// </summary>
-/// <param name="Epoch">None for draining, which is a wish about the node and not about one registration.</param>
+/// <param name="Epoch">The broker epoch. None for draining, which applies to the node rather than to one registration.</param>
 public sealed record AlterBrokerCommand(NodeId Node, BrokerEpoch Epoch, BrokerChange Change) : MetadataCommand
 {
     public override Error? Validate()

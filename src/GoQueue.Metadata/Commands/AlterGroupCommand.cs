@@ -2,8 +2,8 @@ using GoQueue.Core;
 
 namespace GoQueue.Metadata.Commands;
 
-/// <summary>Changes a group beside its members. Precondition: it exists. A state it is in already is fine and changes nothing.</summary>
-/// <param name="At">The proposer's clock.</param>
+/// <summary>Changes a group's state other than its membership. Idempotent. Precondition: the group exists.</summary>
+/// <param name="At">The time on the proposer's clock.</param>
 public sealed record AlterGroupCommand(GroupId Id, GroupChange Change, UnixMillis At) : MetadataCommand
 {
     public override Error? Validate() => Id.Value != Guid.Empty && Enum.IsDefined(Change) && !At.IsNone
@@ -11,14 +11,14 @@ public sealed record AlterGroupCommand(GroupId Id, GroupChange Change, UnixMilli
         : new Error(ErrorCode.InvalidArgument, $"change {Change} of group {Id} at {At}");
 }
 
-/// <summary>Numbers are part of the format.</summary>
+/// <summary>A change to a group's state. The numbers are part of the stored format.</summary>
 public enum GroupChange : byte
 {
-    /// <summary>It delivers nothing until it is resumed.</summary>
+    /// <summary>Stops deliveries until the group is resumed.</summary>
     Pause = 1,
 
     Resume = 2,
 
-    /// <summary>Somebody without membership reads or commits: it is not idle.</summary>
+    /// <summary>Marks the group as not idle because a non-member has read or committed.</summary>
     Use = 3,
 }

@@ -4,10 +4,10 @@ using GoQueue.Metadata.Cluster;
 namespace GoQueue.Metadata.Commands;
 
 /// <summary>
-/// The leader of a partition proposes its ISR. Preconditions (R6): it leads in this epoch, nothing changed since the partition epoch it saw, every member
-/// is a replica and registered with the broker epoch that its fetches carried, and nobody joins who is fenced or stopping.
+/// A partition leader's proposal of a new ISR. Preconditions (R6): the proposer leads in this leader epoch; the partition epoch is
+/// unchanged; every member is a replica, registered with the broker epoch from its fetches; and no new member is fenced or stopping.
 /// </summary>
-/// <param name="Members">1 to 16, each once, the leader among them.</param>
+/// <param name="Members">1 to 16 distinct replicas, including the leader.</param>
 public sealed record AlterInSyncCommand(
     TopicPartition Partition,
     NodeId Leader,
@@ -42,5 +42,5 @@ public sealed record AlterInSyncCommand(
     }
 }
 
-/// <summary>A replica and the registration it was seen caught up under.</summary>
+/// <summary>A replica and the broker epoch in which the leader saw it caught up.</summary>
 public readonly record struct InSyncMember(NodeId Node, BrokerEpoch Epoch);

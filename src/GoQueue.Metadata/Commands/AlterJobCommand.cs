@@ -3,9 +3,9 @@ using GoQueue.Metadata.Jobs;
 
 namespace GoQueue.Metadata.Commands;
 
-/// <summary>Makes a job, or changes it as it was seen.</summary>
-/// <param name="Id">0 for a new one.</param>
-/// <param name="ExpectedVersion">0 for a new one.</param>
+/// <summary>Creates a job, or updates it if it still has the expected version.</summary>
+/// <param name="Id">The job id; 0 for a new job.</param>
+/// <param name="ExpectedVersion">The version that the update is based on; 0 for a new job.</param>
 public sealed record AlterJobCommand(long Id, long ExpectedVersion, bool IsActive, string Document) : MetadataCommand
 {
     /// <summary>

@@ -4,13 +4,13 @@ using GoQueue.Metadata.Cluster;
 namespace GoQueue.Metadata.Commands;
 
 /// <summary>
-/// Changes many partitions, each by itself: one whose precondition does not hold is left as it is and the rest goes on. The controller's means for
-/// elections, leaving brokers and reassignments.
+/// Changes several partitions independently: a change whose precondition fails is skipped, and the others apply. The controller uses it for
+/// elections, departing brokers and reassignments.
 /// </summary>
-/// <param name="Changes">1 to <see cref="MaxChanges"/>, in order of topic id and partition, none twice.</param>
+/// <param name="Changes">1 to <see cref="MaxChanges"/> changes to distinct partitions, sorted by topic id and partition.</param>
 public sealed record AlterPartitionsCommand(IReadOnlyList<PartitionChange> Changes) : MetadataCommand
 {
-    /// <summary>Some 40 bytes each at three replicas, so that a command stays well below the bounds of the log.</summary>
+    /// <summary>Keeps a command well below the log's size limits. A change takes about 40 bytes with three replicas.</summary>
     public const int MaxChanges = 5_000;
 
     public override Error? Validate()

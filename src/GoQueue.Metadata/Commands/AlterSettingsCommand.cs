@@ -3,9 +3,9 @@ using GoQueue.Metadata.Cluster;
 
 namespace GoQueue.Metadata.Commands;
 
-/// <summary>Sets and takes away settings of all nodes or of one, all at once. The proposer has checked what they mean.</summary>
-/// <param name="Node">Null for all nodes; else a registered one.</param>
-/// <param name="Changes">1 to 1000, in ordinal order of their keys, none twice.</param>
+/// <summary>Atomically sets and removes settings for one node or for all nodes. The proposer validates their meaning.</summary>
+/// <param name="Node">A registered node, or null for all nodes.</param>
+/// <param name="Changes">1 to 1000 changes with distinct keys, in ordinal order.</param>
 public sealed record AlterSettingsCommand(NodeId? Node, IReadOnlyList<SettingChange> Changes) : MetadataCommand
 {
     public const int MaxChanges = 1000;
@@ -56,5 +56,5 @@ public sealed record AlterSettingsCommand(NodeId? Node, IReadOnlyList<SettingCha
     internal static bool IsValue(string value) => value.Length is > 0 and <= MaxValueLength && value.All(static c => c is >= ' ' and <= '~');
 }
 
-/// <param name="Value">Null takes the setting away.</param>
+/// <param name="Value">The new value, or null to remove the setting.</param>
 public readonly record struct SettingChange(string Key, string? Value);

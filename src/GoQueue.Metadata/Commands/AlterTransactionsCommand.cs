@@ -4,11 +4,15 @@ using GoQueue.Metadata.Transactions;
 
 namespace GoQueue.Metadata.Commands;
 
-/// <summary>Changes of transactions that do not depend on each other and share an entry of the log and its flush. Each is applied or refused by itself, in order.</summary>
-/// <param name="At">The proposer's clock.</param>
+/// <summary>
+/// A batch of independent transaction changes that share one log entry and one flush. Each is applied or rejected individually, in order.
+/// </summary>
+/// <param name="At">The time on the proposer's clock.</param>
 public sealed record AlterTransactionsCommand(IReadOnlyList<TransactionChange> Changes, UnixMillis At) : MetadataCommand
 {
-    /// <summary>With <see cref="TransactionImage.MaxPartitions"/> partitions in all of them together, a command stays below 512 KiB.</summary>
+    /// <summary>
+    /// With at most <see cref="TransactionImage.MaxPartitions"/> partitions in total, this limit keeps a command below 512 KiB.
+    /// </summary>
     public const int MaxChanges = 1000;
 
     internal static bool HaveCreators(IReadOnlyList<TransactionChange> changes) => changes.Any(static change => change is TransactionChange.Begin begin && begin.Creator != Creator.None);

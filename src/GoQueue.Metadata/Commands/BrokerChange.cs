@@ -1,19 +1,19 @@
 namespace GoQueue.Metadata.Commands;
 
-/// <summary>What is changed of a broker. Numbers are part of the format.</summary>
+/// <summary>A change to a broker's state. The numbers are part of the stored format.</summary>
 public enum BrokerChange : byte
 {
-    /// <summary>It was not heard of: it may not lead and joins no ISR.</summary>
+    /// <summary>The broker missed its heartbeats. It cannot lead or join an ISR.</summary>
     Fence = 1,
 
-    /// <summary>It was heard of and knows the metadata.</summary>
+    /// <summary>The broker sends heartbeats and has caught up with the metadata.</summary>
     Unfence = 2,
 
-    /// <summary>An operator wants it empty.</summary>
+    /// <summary>An operator wants all replicas moved off the broker.</summary>
     Drain = 3,
 
     Undrain = 4,
 
-    /// <summary>It asked to stop: leaders move away from it until it registers anew.</summary>
+    /// <summary>The broker requested a controlled shutdown. Leaderships move away from it until it registers again.</summary>
     Stop = 5,
 }

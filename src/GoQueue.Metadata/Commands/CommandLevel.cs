@@ -6,10 +6,12 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Metadata.Commands;
 
-/// <summary>Which <see cref="FormatLevel"/> a command needs, and what is left of it where a cluster has less (docs/adr/0054).</summary>
+/// <summary>
+/// Determines the <see cref="FormatLevel"/> that a command requires, and downgrades commands for clusters at a lower level (docs/adr/0054).
+/// </summary>
 public static class CommandLevel
 {
-    /// <summary>The lowest level whose programs read the command and do the same with it.</summary>
+    /// <summary>Returns the lowest level at which all programs can read the command and apply it identically.</summary>
     public static byte Of(MetadataCommand command)
     {
         if (command is FormClusterCommand { Level: > FormatLevel.One } later)
@@ -42,8 +44,11 @@ public static class CommandLevel
         return isOld ? FormatLevel.First : FormatLevel.One;
     }
 
-    /// <summary>What may be written in a cluster of this level. Without what nobody asked for; the rest is refused (InvalidArgument), with the nodes that are to be upgraded.</summary>
-    /// <param name="levelOf">Of a node; null when it is not known.</param>
+    /// <summary>
+    /// Adapts a command to the cluster's format level by dropping fields that the caller did not request. If it still does not fit, returns
+    /// <c>InvalidArgument</c> with the nodes to upgrade.
+    /// </summary>
+    /// <param name="levelOf">Returns a node's format level; null if unknown.</param>
     public static Result<MetadataCommand> Fit(MetadataCommand command, MetadataImage image, Func<NodeId, byte?> levelOf)
     {
         if (command is RaiseLevelCommand || Of(command) <= image.Level)
@@ -61,7 +66,7 @@ public static class CommandLevel
         return Of(fitting) <= image.Level ? fitting : Refuse(image, levelOf);
     }
 
-    /// <summary>Why something has to wait.</summary>
+    /// <summary>Returns the error for an operation that requires nodes to be upgraded first.</summary>
     public static Error Refuse(MetadataImage image, Func<NodeId, byte?> levelOf)
     {
         string[] old = [.. image.Brokers.Where(broker => levelOf(broker.Node) is not { } level || level <= image.Level).Select(static broker => broker.Node.Value)];
@@ -71,7 +76,7 @@ public static class CommandLevel
                 + $"goqueue-server{(old.Length > 0 ? $"; upgrade {string.Join(", ", old)}" : string.Empty)}");
     }
 
-    /// <summary>Nothing is set that came with level 1.</summary>
+    /// <summary>Returns true if all settings introduced in level 1 have their defaults.</summary>
     private static bool IsOld(TopicSettings settings) => settings == TopicSettings.Default with
     {
         RetentionMillis = settings.RetentionMillis,

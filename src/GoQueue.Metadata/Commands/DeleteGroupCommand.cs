@@ -2,7 +2,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Metadata.Commands;
 
-/// <summary>Deletes a group. Preconditions: it has no members, and is still at the version that this was based on.</summary>
+/// <summary>Deletes a group. Preconditions: it has no members and has the expected version.</summary>
 public sealed record DeleteGroupCommand(GroupId Id, long ExpectedVersion) : MetadataCommand
 {
     public override Error? Validate() => Id.Value != Guid.Empty && ExpectedVersion > 0

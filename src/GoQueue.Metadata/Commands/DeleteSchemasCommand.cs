@@ -3,8 +3,8 @@ using GoQueue.Metadata.Schemas;
 
 namespace GoQueue.Metadata.Commands;
 
-/// <param name="Version">0 for all of the subject.</param>
-/// <param name="IsPermanent">For those that are deleted already: they go for good.</param>
+/// <param name="Version">The version to delete; 0 for all versions of the subject.</param>
+/// <param name="IsPermanent">Permanently deletes versions that are already soft-deleted.</param>
 public sealed record DeleteSchemasCommand(string Subject, int Version, bool IsPermanent) : MetadataCommand
 {
     public override Error? Validate() => SubjectName.Validate(Subject) is { } refused ? refused

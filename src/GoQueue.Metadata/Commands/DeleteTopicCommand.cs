@@ -3,13 +3,16 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Metadata.Commands;
 
-/// <summary>Deletes a topic, for good unless it says how long the topic is kept. Precondition: it exists; or it was deleted before, and now goes for good.</summary>
+/// <summary>
+/// Deletes a topic, permanently unless <c>KeptUntil</c> is set. Precondition: the topic exists, or it is soft-deleted and this deletion is
+/// permanent.
+/// </summary>
 public sealed record DeleteTopicCommand(TopicId Id) : MetadataCommand
 {
-    /// <summary>The proposer's clock; none when it goes for good.</summary>
+    /// <summary>The time on the proposer's clock; None for a permanent deletion.</summary>
     public UnixMillis At { get; init; } = UnixMillis.None;
 
-    /// <summary>Until then it can be restored; none when it goes for good.</summary>
+    /// <summary>The time until which the topic can be restored; None for a permanent deletion.</summary>
     public UnixMillis KeptUntil { get; init; } = UnixMillis.None;
 
     public override Error? Validate() => TopicIds.Validate(Id)

@@ -4,10 +4,11 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Metadata.Commands;
 
 /// <summary>
-/// The leader of a partition says up to where it holds keys that went to added partitions. Preconditions: it still leads in that epoch, and some partition waits for that.
+/// A parent partition's leader reports the end offset of the messages whose keys moved to added partitions. Preconditions: it still leads
+/// in that epoch, and an added partition is waiting for the offset.
 /// </summary>
-/// <param name="End">Committed: no later leader ends before it.</param>
-/// <param name="Partitions">Of the topic, as the leader knew them: nothing is said of keys that went to later ones.</param>
+/// <param name="End">A committed offset, so no later leader's log ends before it.</param>
+/// <param name="Partitions">The topic's partition count as known to the leader. The report does not cover partitions added later.</param>
 public sealed record EndSplitCommand(TopicPartition Parent, LeaderEpoch LeaderEpoch, Offset End, int Partitions) : MetadataCommand
 {
     public override Error? Validate() =>

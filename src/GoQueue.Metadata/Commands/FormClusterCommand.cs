@@ -3,7 +3,7 @@ using GoQueue.Metadata.Cluster;
 
 namespace GoQueue.Metadata.Commands;
 
-/// <summary>Gives the cluster its id, once and for ever. Precondition: it has none, or this one.</summary>
+/// <summary>Sets the permanent cluster id. Precondition: the cluster has no id or the same id.</summary>
 public sealed record FormClusterCommand(string ClusterId) : MetadataCommand
 {
     /// <summary>The <see cref="Core.Peers.FormatLevel"/> that the cluster begins with.</summary>

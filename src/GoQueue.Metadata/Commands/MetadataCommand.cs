@@ -3,8 +3,8 @@ using GoQueue.Core;
 namespace GoQueue.Metadata.Commands;
 
 /// <summary>
-/// A change of the metadata, as it stands in the log. A closed set. Whatever takes a choice (ids, clocks, placement) was settled before and
-/// travels inside, with the versions it was based on.
+/// A metadata change as stored in the log; a closed hierarchy. The proposer resolves all nondeterministic values (ids, timestamps,
+/// placement) and includes them, along with the versions that they were based on.
 /// </summary>
 public abstract record MetadataCommand
 {
@@ -12,9 +12,12 @@ public abstract record MetadataCommand
     {
     }
 
-    /// <summary>The version of the image that the choice was made by: with another one by then it is refused with <see cref="ErrorCode.PreconditionFailed"/>. Null: it holds whatever was changed meanwhile.</summary>
+    /// <summary>
+    /// The image version that the command is based on. At any other version, the command fails with
+    /// <see cref="ErrorCode.PreconditionFailed"/>. Null skips this check.
+    /// </summary>
     public long? BasedOn { get; init; }
 
-    /// <summary>Null when the command makes sense by itself, whatever the state is; else the refusal.</summary>
+    /// <summary>Validates the command independently of any state. Returns null if it is valid, or else the error.</summary>
     public abstract Error? Validate();
 }

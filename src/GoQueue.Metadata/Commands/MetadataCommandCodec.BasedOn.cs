@@ -5,16 +5,16 @@ using GoQueue.Core.Peers;
 
 namespace GoQueue.Metadata.Commands;
 
-/// <summary>What stands before a command that holds for one version of the image only.</summary>
+/// <summary>Encodes the prefix of a command that is conditional on the image version.</summary>
 public static partial class MetadataCommandCodec
 {
     private const short BasedOnType = 103;
 
-    /// <summary>Type, version, and the version of the image.</summary>
+    /// <summary>The prefix size: type, format version and image version.</summary>
     private const int BasedOnSize = 12;
 
-    /// <summary>Writes a command that <see cref="MetadataCommand.Validate"/> found fine.</summary>
-    /// <param name="level">Of the cluster, which <see cref="CommandLevel.Fit"/> has compared the command with.</param>
+    /// <summary>Encodes a command that has passed <see cref="MetadataCommand.Validate"/>.</summary>
+    /// <param name="level">The cluster's format level, against which <see cref="CommandLevel.Fit"/> has checked the command.</param>
     public static void Encode(MetadataCommand command, IBufferWriter<byte> to, byte level = FormatLevel.Newest)
     {
         Invariant.Check(command.Validate() is null, "a command is validated before it is written");
@@ -29,8 +29,8 @@ public static partial class MetadataCommandCodec
     }
 
     /// <summary>
-    /// Reads one command and nothing else. The values inside may still be refused by <see cref="MetadataCommand.Validate"/>. Codes:
-    /// <see cref="ErrorCode.UnsupportedBatchVersion"/> for a command of a newer program, <see cref="ErrorCode.CorruptLog"/> for damage.
+    /// Decodes exactly one command, which may still fail <see cref="MetadataCommand.Validate"/>. Errors:
+    /// <see cref="ErrorCode.UnsupportedBatchVersion"/> for a newer format, <see cref="ErrorCode.CorruptLog"/> for corruption.
     /// </summary>
     public static Result<MetadataCommand> Decode(ReadOnlySpan<byte> bytes)
     {

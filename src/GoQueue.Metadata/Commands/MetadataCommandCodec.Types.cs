@@ -1,6 +1,6 @@
 namespace GoQueue.Metadata.Commands;
 
-/// <content>Numbers of the types, and the versions that are written.</content>
+/// <content>Command type numbers and their current format versions.</content>
 public static partial class MetadataCommandCodec
 {
     private enum CommandType : short
@@ -36,7 +36,9 @@ public static partial class MetadataCommandCodec
         RaiseLevel = 104,
     }
 
-    /// <summary>What is written. Older ones stay readable for ever: a log may begin with them.</summary>
+    /// <summary>
+    /// Returns the newest format version of a command type. Older versions must stay readable, because existing logs may contain them.
+    /// </summary>
     private static short NewestVersion(CommandType type) => type switch
     {
         CommandType.CreateTopic => 5,

@@ -14,9 +14,8 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Metadata.Commands;
 
 /// <summary>
-/// Bytes of a command in the metadata log (docs/internals/metadata-commands.md): type, version of that type, fields. The log frames and
-/// checksums them. A type or version of a newer program is refused by name and never skipped: a node that skipped a decision would
-/// hold another state than the rest.
+/// Encodes metadata commands as type, version and fields (docs/internals/metadata-commands.md). The log adds framing and checksums. An
+/// unknown type or version is an explicit error and is never skipped, because a node that skipped a command would diverge from the others.
 /// </summary>
 public static partial class MetadataCommandCodec
 {
@@ -73,7 +72,7 @@ public static partial class MetadataCommandCodec
                 to.WriteInt64(forget.ExpectedVersion);
                 break;
             case RegisterBrokerCommand register:
-                // Nodes of an older program are there while a cluster is upgraded; they can read what says nothing new.
+                // Write version 1 when possible, so that older nodes can read it during a rolling upgrade.
                 bool hasKafka = register.Endpoints.Kafka is not null;
                 WriteHead(to, CommandType.RegisterBroker, hasKafka ? (short)2 : (short)1);
                 to.WriteName(register.Node.Value);
@@ -238,7 +237,7 @@ public static partial class MetadataCommandCodec
                 FormClusterCommand form = new(from.ReadName(ClusterName.MaxLength)) { Level = version == 1 ? FormatLevel.First : from.ReadByte() };
                 if (version == 2 && form.Level == FormatLevel.First)
                 {
-                    from.Break(); // that is written as version 1
+                    from.Break(); // Not canonical: this value is encoded as version 1.
                 }
 
                 return form;
@@ -274,7 +273,7 @@ public static partial class MetadataCommandCodec
                 BrokerEndpoints endpoints = from.ReadKafka(register.Endpoints);
                 if (endpoints.Kafka is null)
                 {
-                    from.Break(); // that is written as version 1
+                    from.Break(); // Not canonical: this value is encoded as version 1.
                 }
 
                 return register with { Endpoints = endpoints };

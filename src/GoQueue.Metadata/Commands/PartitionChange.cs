@@ -3,24 +3,24 @@ using GoQueue.Metadata.Events;
 
 namespace GoQueue.Metadata.Commands;
 
-/// <summary>One compare-and-set change of a partition. What becomes of the ELR follows from it by rule (L2) and is not chosen.</summary>
+/// <summary>A compare-and-set change to a partition. The new ELR is derived from it (L2); the proposer does not choose it.</summary>
 public sealed record PartitionChange
 {
     public required TopicPartition Partition { get; init; }
 
-    /// <summary>The state the choice was based on.</summary>
+    /// <summary>The partition epoch that the change is based on.</summary>
     public required PartitionEpoch Expected { get; init; }
 
-    /// <summary>Null: nobody.</summary>
+    /// <summary>The new leader; null for none.</summary>
     public required NodeId? Leader { get; init; }
 
     /// <summary>
-    /// Only members of the ISR before, or a leader from the ELR alone, or, in an election that is not clean, the leader alone. New members come by
-    /// <see cref="AlterInSyncCommand"/>, because only the leader knows who has caught up.
+    /// The new ISR: a subset of the previous ISR, or only the leader if it comes from the ELR or from an unclean election. Replicas are
+    /// added through <see cref="AlterInSyncCommand"/>, because only the leader knows which have caught up.
     /// </summary>
     public required NodeList InSync { get; init; }
 
-    /// <summary>Null: unchanged.</summary>
+    /// <summary>The new replica assignment; null if unchanged.</summary>
     public ReplicaAssignment? Assignment { get; init; }
 
     /// <summary>Replicas known to have lost records: they are kept out of the ELR.</summary>
@@ -28,7 +28,7 @@ public sealed record PartitionChange
 
     public ElectionKind Election { get; init; }
 
-    /// <summary>What an election that is not clean may cost, when known.</summary>
+    /// <summary>The offsets that an unclean election may lose, if known.</summary>
     public OffsetRange? AtRisk { get; init; }
 
     internal Error? Validate()
@@ -47,7 +47,7 @@ public sealed record PartitionChange
     }
 }
 
-/// <summary>The replicas of a partition, in order of preference, and what a reassignment does with some of them.</summary>
+/// <summary>A partition's replicas in order of preference, and those that a reassignment is adding or removing.</summary>
 public sealed record ReplicaAssignment(NodeList Replicas, NodeList Adding, NodeList Removing)
 {
     internal bool Fits() =>
@@ -58,15 +58,15 @@ public sealed record ReplicaAssignment(NodeList Replicas, NodeList Adding, NodeL
         && !Adding.Any(Removing.Contains);
 }
 
-/// <summary>By what right a leader is chosen. Numbers are part of the format.</summary>
+/// <summary>The type of a leader election. The numbers are part of the stored format.</summary>
 public enum ElectionKind : byte
 {
-    /// <summary>From the ISR or ELR.</summary>
+    /// <summary>The leader comes from the ISR or ELR.</summary>
     Clean = 0,
 
-    /// <summary>Any replica, because the topic allows it.</summary>
+    /// <summary>The leader may be any replica, because the topic allows unclean elections.</summary>
     Unclean = 1,
 
-    /// <summary>Any replica, because an operator said so.</summary>
+    /// <summary>The leader may be any replica, because an operator forced the election.</summary>
     Forced = 2,
 }

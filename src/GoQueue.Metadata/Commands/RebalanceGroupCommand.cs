@@ -6,14 +6,19 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Metadata.Commands;
 
 /// <summary>
-/// Members of a group come and go, and partitions change hands: everything that its coordinator settled while the last proposal was under way. Preconditions: the
-/// group is still at the version that this was based on, which also keeps apart two nodes that both believe to be the coordinator; the topics exist. One that changes nothing raises the epoch.
+/// Applies the membership and assignment changes that a group's coordinator collected while its previous proposal was in flight.
+/// Preconditions: the topics exist, and the group has the expected version, which also fences a second node that acts as coordinator. An
+/// empty command increments the epoch.
 /// </summary>
-/// <param name="At">The proposer's clock.</param>
-/// <param name="Reason">Why partitions move, a sentence in ASCII; empty when this only goes on with an earlier rebalance.</param>
-/// <param name="Left">Numbers of the members that go, in order. What they had belongs to nobody, unless <paramref name="Topics"/> gives it to somebody.</param>
-/// <param name="Joined">In order of their numbers, which no member had before.</param>
-/// <param name="Topics">In order of their ids.</param>
+/// <param name="At">The time on the proposer's clock.</param>
+/// <param name="Reason">
+/// The reason for the rebalance, as an ASCII sentence. Empty if the command only continues an earlier rebalance.
+/// </param>
+/// <param name="Left">
+/// The sorted numbers of the departing members. Their partitions become unassigned unless <paramref name="Topics"/> reassigns them.
+/// </param>
+/// <param name="Joined">The new members, sorted by member number. Numbers are never reused.</param>
+/// <param name="Topics">The assignment changes, sorted by topic id.</param>
 public sealed record RebalanceGroupCommand(
     GroupId Id,
     long ExpectedVersion,
@@ -23,7 +28,9 @@ public sealed record RebalanceGroupCommand(
     IReadOnlyList<MemberImage> Joined,
     IReadOnlyList<TopicAssignment> Topics) : MetadataCommand
 {
-    /// <summary>Of each list; some 30 bytes for a member and 8 for a partition keep a command far below the bounds of the log.</summary>
+    /// <summary>
+    /// The maximum length of each list. At about 30 bytes per member and 8 per partition, a command stays far below the log's size limits.
+    /// </summary>
     public const int MaxItems = 20_000;
 
     public const int MaxReasonLength = 600; // the longest topic name and a sentence around it
@@ -85,9 +92,11 @@ public sealed record RebalanceGroupCommand(
     }
 }
 
-/// <summary>How a topic of a group changes.</summary>
-/// <param name="PartitionCount">As many as the group is to know of; new ones belong to nobody. 0: the group does not read it any more.</param>
-/// <param name="Changes">In order of partitions.</param>
+/// <summary>The assignment changes for one topic of a group.</summary>
+/// <param name="PartitionCount">
+/// The partition count that the group tracks; new partitions start unassigned. 0 removes the topic from the group.
+/// </param>
+/// <param name="Changes">The owner changes, sorted by partition.</param>
 public sealed record TopicAssignment(TopicId Id, string Name, int PartitionCount, IReadOnlyList<OwnerChange> Changes)
 {
     internal Error? Validate()
@@ -109,7 +118,9 @@ public sealed record TopicAssignment(TopicId Id, string Name, int PartitionCount
     }
 }
 
-/// <param name="Member">Who gets it; 0: nobody; <see cref="Revoke"/>: its owner is asked to give it back.</param>
+/// <param name="Member">
+/// The new owner's member number, 0 to unassign, or <see cref="Revoke"/> to ask the current owner to release the partition.
+/// </param>
 public readonly record struct OwnerChange(int Partition, int Member)
 {
     public const int Revoke = -1;

@@ -5,10 +5,11 @@ using GoQueue.Metadata.Cluster;
 namespace GoQueue.Metadata.Commands;
 
 /// <summary>
-/// A broker started. It gets a new broker epoch, is fenced until the controller has heard of it, leads nothing, and loses its place in every ISR and ELR
-/// where what it acknowledged may not be on its disk any more (L3, docs/adr/0009). Precondition: another incarnation of the node is fenced.
+/// Registers a broker at startup. The broker gets a new epoch, leads no partition and is fenced until the controller receives its
+/// heartbeat. It leaves every ISR and ELR for which it may have lost acknowledged records (L3, docs/adr/0009). Precondition: any other
+/// incarnation of the node is fenced.
 /// </summary>
-/// <param name="Previous">The epoch in the marker of its last clean stop; none without a marker.</param>
+/// <param name="Previous">The epoch from the clean-shutdown marker; None if there is no marker.</param>
 public sealed record RegisterBrokerCommand(NodeId Node, Guid Incarnation, BrokerEndpoints Endpoints, string? Rack, BrokerEpoch Previous) : MetadataCommand
 {
     public const int MaxRackLength = 64;

@@ -3,16 +3,19 @@ using GoQueue.Metadata.Schemas;
 
 namespace GoQueue.Metadata.Commands;
 
-/// <summary>Makes a schema the next version of a subject. Its compatibility was settled before, with the versions of <paramref name="ExpectedRevision"/>.</summary>
-/// <param name="ExpectedRevision">Of the subject; 0 when there was none.</param>
+/// <summary>
+/// Registers a schema as the next version of a subject. The proposer has checked compatibility against the subject at
+/// <paramref name="ExpectedRevision"/>.
+/// </summary>
+/// <param name="ExpectedRevision">The subject's revision; 0 if the subject did not exist.</param>
 /// <param name="Fingerprint">See <see cref="SchemaImage.Fingerprint"/>.</param>
 public sealed record RegisterSchemaCommand(
     string Subject, long ExpectedRevision, Guid Fingerprint, SchemaType Type, string Text, IReadOnlyList<SchemaReference> References) : MetadataCommand
 {
-    /// <summary>The id it has elsewhere, for subjects in import mode; 0 for the next one.</summary>
+    /// <summary>The schema id to preserve in import mode; 0 assigns the next id.</summary>
     public int Id { get; init; }
 
-    /// <summary>The version it has elsewhere; 0 for the next one.</summary>
+    /// <summary>The version to preserve in import mode; 0 assigns the next version.</summary>
     public int SubjectVersion { get; init; }
 
     /// <summary>

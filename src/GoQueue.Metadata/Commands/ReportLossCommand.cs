@@ -4,11 +4,11 @@ using GoQueue.Metadata.Events;
 namespace GoQueue.Metadata.Commands;
 
 /// <summary>
-/// A replica had to cut records that were older than an election that was not clean: the event of that election learns which offsets were at risk (L5). Several replicas
-/// may report, also one that comes back much later; the event keeps the range that holds all of them.
+/// Reports that a replica truncated records written before an unclean election, and adds their offsets to that election's event (L5).
+/// Several replicas may report, even much later; the event keeps a range that covers all reports.
 /// </summary>
-/// <param name="LeaderEpoch">Of the event.</param>
-/// <param name="Range">What was cut; not empty.</param>
+/// <param name="LeaderEpoch">The leader epoch of the election event.</param>
+/// <param name="Range">The truncated offsets; not empty.</param>
 public sealed record ReportLossCommand(TopicPartition Partition, LeaderEpoch LeaderEpoch, OffsetRange Range) : MetadataCommand
 {
     public override Error? Validate()

@@ -3,9 +3,9 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Metadata.Commands;
 
-/// <summary>Brings a deleted topic back. Preconditions: it is kept still, and the name is free in any spelling of case.</summary>
-/// <param name="Name">The one that it has from now on.</param>
-/// <param name="At">The proposer's clock.</param>
+/// <summary>Restores a soft-deleted topic. Preconditions: the topic is still retained, and the name is unused, ignoring case.</summary>
+/// <param name="Name">The name of the restored topic.</param>
+/// <param name="At">The time on the proposer's clock.</param>
 public sealed record RestoreTopicCommand(TopicId Id, string Name, UnixMillis At) : MetadataCommand
 {
     public override Error? Validate() =>

@@ -2,11 +2,13 @@ using GoQueue.Core;
 
 namespace GoQueue.Metadata.Commands;
 
-/// <summary>Sets how fast replicas that are being added may be filled.</summary>
-/// <param name="BytesPerSecond">For each broker, in and out; 0 for no bound, else at least <see cref="MinBytesPerSecond"/>.</param>
+/// <summary>Sets the replication throttle for replicas that a reassignment is adding.</summary>
+/// <param name="BytesPerSecond">
+/// The inbound and outbound limit per broker: 0 for unlimited, or at least <see cref="MinBytesPerSecond"/>.
+/// </param>
 public sealed record SetReassignmentRateCommand(long BytesPerSecond) : MetadataCommand
 {
-    /// <summary>Slower would not keep up with an idle cluster's state records.</summary>
+    /// <summary>The minimum rate. A lower one would not keep up even with an idle cluster's state records.</summary>
     public const long MinBytesPerSecond = 64 << 10;
 
     public override Error? Validate() => BytesPerSecond is 0 or >= MinBytesPerSecond

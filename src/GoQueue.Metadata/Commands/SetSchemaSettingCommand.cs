@@ -4,8 +4,8 @@ using GoQueue.Metadata.Schemas;
 namespace GoQueue.Metadata.Commands;
 
 /// <param name="Subject">Empty for the whole registry.</param>
-/// <param name="Value">A <see cref="CompatibilityLevel"/> or <see cref="SchemaMode"/>; 0 for none of its own.</param>
-/// <param name="IsForced">Import mode also where there are schemas already.</param>
+/// <param name="Value">A <see cref="CompatibilityLevel"/> or <see cref="SchemaMode"/>; 0 removes the override.</param>
+/// <param name="IsForced">Allows import mode even if schemas already exist.</param>
 public sealed record SetSchemaSettingCommand(string Subject, SchemaSetting Setting, int Value, bool IsForced) : MetadataCommand
 {
     public override Error? Validate()

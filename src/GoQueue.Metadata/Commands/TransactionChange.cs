@@ -4,7 +4,7 @@ using GoQueue.Metadata.Transactions;
 
 namespace GoQueue.Metadata.Commands;
 
-/// <summary>One change of one transaction, with what it is based on. A closed set.</summary>
+/// <summary>A change to one transaction, with its preconditions; a closed hierarchy.</summary>
 public abstract record TransactionChange
 {
     private TransactionChange()
@@ -14,14 +14,17 @@ public abstract record TransactionChange
     internal abstract bool IsValid { get; }
 
     /// <summary>
-    /// A client takes the transactional id, new or not; who had it before is fenced. Refused with ConcurrentTransactions while a transaction of it has partitions:
-    /// that one is ended first.
+    /// Assigns a new or existing transactional id to a client and fences its previous producer. Fails with <c>ConcurrentTransactions</c>
+    /// while the id has a transaction with partitions, which must end first.
     /// </summary>
-    /// <param name="IsOpened">A transaction is open from now on; else from its first write.</param>
-    /// <param name="ClientHost">Where the client runs, for operators; empty when nobody knows.</param>
+    /// <param name="IsOpened">True to open a transaction now; otherwise the first write opens it.</param>
+    /// <param name="ClientHost">The client's host, shown to operators; empty if unknown.</param>
     public sealed record Begin(string Name, int TimeoutMillis, bool IsOpened, string ClientHost) : TransactionChange
     {
-        /// <summary>The identity that the client has and wants to exchange: refused when another one has begun since. None: whoever had the transactional id is fenced.</summary>
+        /// <summary>
+        /// The producer id and epoch that the client wants to replace. The change fails if another producer has begun since. None fences
+        /// the current producer unconditionally.
+        /// </summary>
         public TransactionId Exchanges { get; init; } = TransactionId.None;
 
         public Creator Creator { get; init; } = Creator.None;
@@ -31,11 +34,14 @@ public abstract record TransactionChange
             && (Exchanges == TransactionId.None || IsTransaction(Exchanges));
     }
 
-    /// <summary>The transaction is about to write to these partitions (T4).</summary>
-    /// <param name="Partitions">In order, none twice.</param>
+    /// <summary>Adds partitions to a transaction before it writes to them (T4).</summary>
+    /// <param name="Partitions">Distinct partitions in sorted order.</param>
     public sealed record Register(TransactionId Id, IReadOnlyList<TopicPartition> Partitions) : TransactionChange
     {
-        /// <summary>It opens the transaction, with or without partitions; refused with PreconditionFailed when that is open. Of clients that keep their identity.</summary>
+        /// <summary>
+        /// True to open the transaction, with or without partitions; fails with <c>PreconditionFailed</c> if it is already open. For
+        /// clients that keep their producer id and epoch across transactions.
+        /// </summary>
         public bool Opens { get; init; }
 
         internal override bool IsValid
@@ -53,32 +59,32 @@ public abstract record TransactionChange
         }
     }
 
-    /// <summary>The one decision. The same end once more is fine and changes nothing.</summary>
+    /// <summary>Records the single commit or abort decision. Repeating the same decision is a no-op.</summary>
     public sealed record End(TransactionId Id, TransactionEnd How) : TransactionChange
     {
-        /// <summary>The client writes to the same partitions next, and need not ask.</summary>
+        /// <summary>True if the next transaction writes to the same partitions, so the client need not register them again.</summary>
         public bool GoesOn { get; init; }
 
-        /// <summary>The client goes on under the identity that it has.</summary>
+        /// <summary>True if the client continues with its current producer id and epoch.</summary>
         public bool KeepsIdentity { get; init; }
 
         internal override bool IsValid => IsTransaction(Id) && How != TransactionEnd.None && Enum.IsDefined(How) && (!(GoesOn || KeepsIdentity) || How is TransactionEnd.Committed or TransactionEnd.Aborted);
     }
 
-    /// <summary>Every partition has its marker.</summary>
-    /// <param name="Markers">With the raised epoch that they carry.</param>
+    /// <summary>Completes a transaction after every partition has its marker.</summary>
+    /// <param name="Markers">The producer id and the incremented epoch that the markers carry.</param>
     public sealed record Complete(TransactionId Markers) : TransactionChange
     {
         internal override bool IsValid => !Markers.IsNone && Markers.Epoch > 0;
     }
 
-    /// <summary>The producer was heard of: from now on it is expected to be, as long as the transaction is open.</summary>
+    /// <summary>Records a producer heartbeat. Further heartbeats are then expected while the transaction is open.</summary>
     public sealed record Hear(TransactionId Id) : TransactionChange
     {
         internal override bool IsValid => IsTransaction(Id);
     }
 
-    /// <summary>Nobody used the transactional id for long.</summary>
+    /// <summary>Expires a transactional id that has long been unused.</summary>
     public sealed record Expire(TransactionId Id) : TransactionChange
     {
         internal override bool IsValid => IsTransaction(Id);

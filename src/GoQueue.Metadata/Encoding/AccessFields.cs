@@ -6,7 +6,7 @@ using GoQueue.Metadata.Commands;
 
 namespace GoQueue.Metadata.Encoding;
 
-/// <summary>API keys and rules (docs/internals/metadata-commands.md).</summary>
+/// <summary>Encodes API keys and ACLs (docs/internals/metadata-commands.md).</summary>
 internal static class AccessFields
 {
     private const int SmallestKey = 2 + AccessKey.IdLength + 4 + 4 + 2 + 8 + 8 + 4 + AccessKey.SaltLength + 4 + AccessKey.HashLength + 4;
@@ -84,7 +84,7 @@ internal static class AccessFields
         }
     }
 
-    /// <summary>Null when they are cut short, out of order or out of bounds.</summary>
+    /// <summary>Returns null if the data is truncated, unsorted or out of range.</summary>
     public static AccessRegistry? ReadAccess(this ref FieldReader from)
     {
         AccessKey[] keys = new AccessKey[from.ReadCount(SmallestKey, AccessRegistry.MaxKeys)];
@@ -140,7 +140,7 @@ internal static class AccessFields
         to.WriteInt64(key.Created.Value);
         to.WriteInt64(key.Expires.Value);
         to.WriteBlob(key.Salt);
-        to.WriteBlob([.. key.Hash, .. key.Scram]); // one field, so that keys without the second still read
+        to.WriteBlob([.. key.Hash, .. key.Scram]); // One field, so that keys without SCRAM credentials remain readable.
         to.WriteText(key.Certificate);
     }
 

@@ -8,7 +8,7 @@ using GoQueue.Metadata.Commands;
 
 namespace GoQueue.Metadata.Encoding;
 
-/// <summary>Brokers and their endpoints (docs/internals/metadata-commands.md).</summary>
+/// <summary>Encodes brokers and their endpoints (docs/internals/metadata-commands.md).</summary>
 internal static class BrokerFields
 {
     private const int SmallestBroker = 2 + 16 + 8 + (3 * 6) + 2 + 1;
@@ -28,7 +28,7 @@ internal static class BrokerFields
         to.WriteEndpoint(endpoints.Grpc);
     }
 
-    /// <summary>Beside the endpoints; port 0 for none.</summary>
+    /// <summary>Writes the Kafka endpoint, which is stored separately from the others. Port 0 means none.</summary>
     public static void WriteKafka(this IBufferWriter<byte> to, BrokerEndpoints endpoints) => to.WriteEndpoint(endpoints.Kafka ?? new Endpoint(string.Empty, 0));
 
     public static BrokerEndpoints ReadKafka(this ref FieldReader from, BrokerEndpoints endpoints)
@@ -36,7 +36,7 @@ internal static class BrokerFields
         Endpoint kafka = from.ReadEndpoint();
         if (kafka is { Port: 0, Host.Length: > 0 })
         {
-            from.Break(); // nobody writes that
+            from.Break(); // The encoder never writes a host with port 0.
         }
 
         return kafka.Port == 0 ? endpoints : endpoints with { Kafka = kafka };
@@ -44,7 +44,7 @@ internal static class BrokerFields
 
     public static BrokerEndpoints ReadEndpoints(this ref FieldReader from) => new(from.ReadEndpoint(), from.ReadEndpoint(), from.ReadEndpoint());
 
-    /// <summary>Empty for none.</summary>
+    /// <summary>Reads the rack. An empty string means none.</summary>
     public static string? ReadRack(this ref FieldReader from) => from.ReadName(RegisterBrokerCommand.MaxRackLength) is { Length: > 0 } rack ? rack : null;
 
     public static void WriteBrokers(this IBufferWriter<byte> to, IReadOnlyList<BrokerImage> brokers, byte level)
@@ -66,7 +66,7 @@ internal static class BrokerFields
         }
     }
 
-    /// <summary>Null when they are cut short, out of order or out of bounds.</summary>
+    /// <summary>Returns null if the data is truncated, unsorted or out of range.</summary>
     public static BrokerRegistry? ReadBrokers(this ref FieldReader from, Dictionary<string, NodeId> names, long version, bool hasKafka)
     {
         BrokerRegistry brokers = BrokerRegistry.Empty;

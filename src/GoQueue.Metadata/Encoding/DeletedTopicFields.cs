@@ -14,7 +14,7 @@ internal static class DeletedTopicFields
     private const int SmallestMarker = 16 + 4 + 8 + 2 + 1 + 1;
     private const int PauseSize = 16 + 8 + 8;
 
-    /// <summary>After the version, which is 1 for a topic that goes for good.</summary>
+    /// <summary>Writes the fields that follow the command version. A permanent deletion uses version 1.</summary>
     public static void WriteDeletion(this IBufferWriter<byte> to, DeleteTopicCommand delete)
     {
         to.WriteTopicId(delete.Id);
@@ -36,7 +36,7 @@ internal static class DeletedTopicFields
         delete = delete with { At = new UnixMillis(from.ReadInt64()), KeptUntil = new UnixMillis(from.ReadInt64()) };
         if (delete.KeptUntil.IsNone)
         {
-            from.Break(); // that is written as version 1
+            from.Break(); // Not canonical: this value is encoded as version 1.
         }
 
         return delete;
@@ -73,9 +73,9 @@ internal static class DeletedTopicFields
         }
     }
 
-    /// <summary>Null when they are cut short, out of order or out of bounds.</summary>
-    /// <param name="version">Of the image.</param>
-    /// <param name="topics">Those that are not deleted, and the ids of those that are gone for good.</param>
+    /// <summary>Returns null if the data is truncated, unsorted or out of range.</summary>
+    /// <param name="version">The image version.</param>
+    /// <param name="topics">The live topics and the ids of permanently deleted topics.</param>
     public static DeletedTopics? ReadDeletedTopics(this ref FieldReader from, Dictionary<string, NodeId> nodes, long version, byte format, TopicRegistry topics)
     {
         ImmutableSortedDictionary<TopicId, DeletedTopic>.Builder byId = DeletedTopics.None.ById.ToBuilder();

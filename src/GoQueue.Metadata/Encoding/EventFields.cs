@@ -31,7 +31,7 @@ internal static class EventFields
         table.WriteTo(to);
     }
 
-    /// <summary>Null when they are cut short, out of order or out of bounds.</summary>
+    /// <summary>Returns null if the data is truncated, unsorted or out of range.</summary>
     public static EventHistory? ReadEvents(this ref FieldReader from, Dictionary<string, NodeId> names, long version)
     {
         long total = from.ReadInt64();
@@ -61,7 +61,7 @@ internal static class EventFields
         return from.IsBroken || !table.IsUsedUp || total < events.Length ? null : EventHistory.From(events, total);
     }
 
-    /// <summary>One byte for none.</summary>
+    /// <summary>Writes an optional offset range. Null takes one byte.</summary>
     public static void WriteRange(this IBufferWriter<byte> to, OffsetRange? range)
     {
         to.WriteBoolean(range is not null);

@@ -18,17 +18,17 @@ internal static class GroupFields
 
     public static GroupId ReadGroupId(this ref FieldReader from) => new(from.ReadGuid());
 
-    /// <summary>Type and order in one byte: orders came when groups were stored already.</summary>
+    /// <summary>Packs the group type and ordering into one byte, because ordering was added after the format was in use.</summary>
     public static void WriteGroupKind(this IBufferWriter<byte> to, GroupType type, GroupOrder order) => to.WriteByte((byte)((int)type | ((int)order << 1)));
 
-    /// <summary>Values that there are not are for the caller to refuse.</summary>
+    /// <summary>Reads the group type and ordering. The caller must reject undefined values.</summary>
     public static (GroupType Type, GroupOrder Order) ReadGroupKind(this ref FieldReader from)
     {
         int kind = from.ReadByte();
         return ((GroupType)(kind & 1), (GroupOrder)(kind >> 1));
     }
 
-    /// <summary>The subscriptions in the order in which members first have them, then the members.</summary>
+    /// <summary>Writes the distinct subscriptions in order of first use, then the members.</summary>
     public static void WriteMembers(this IBufferWriter<byte> to, IReadOnlyList<MemberImage> members, bool withEpochs)
     {
         List<IReadOnlyList<string>> subscriptions = [];
@@ -71,7 +71,7 @@ internal static class GroupFields
         }
     }
 
-    /// <summary>The values are for <see cref="MemberImage.Validate"/> to judge.</summary>
+    /// <summary>Reads members. The caller must check them with <see cref="MemberImage.Validate"/>.</summary>
     public static IReadOnlyList<MemberImage> ReadMembers(this ref FieldReader from, GroupId group, int maxCount, bool withEpochs)
     {
         string[][] subscriptions = ReadSubscriptions(ref from, maxCount);

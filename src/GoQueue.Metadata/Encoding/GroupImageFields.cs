@@ -37,7 +37,7 @@ internal static class GroupImageFields
         }
     }
 
-    /// <summary>Null when they are cut short, out of order or out of bounds.</summary>
+    /// <summary>Returns null if the data is truncated, unsorted or out of range.</summary>
     public static GroupRegistry? ReadGroups(this ref FieldReader from, long version)
     {
         GroupRegistry groups = GroupRegistry.Empty;
@@ -124,7 +124,7 @@ internal static class GroupImageFields
         return from.IsBroken ? [] : topics;
     }
 
-    /// <summary>What <see cref="GroupRules"/> keeps true of every group.</summary>
+    /// <summary>Checks the invariants that <see cref="GroupRules"/> maintains for every group.</summary>
     private static bool Fits(GroupImage group)
     {
         CreateGroupCommand made = new(group.Id, group.Name, group.Type, group.Assignor, group.Start, group.Created) { Order = group.Order };

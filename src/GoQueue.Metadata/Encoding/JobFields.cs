@@ -38,8 +38,8 @@ internal static class JobFields
         }
     }
 
-    /// <summary>Null when they are cut short, out of order or out of bounds.</summary>
-    /// <param name="version">Of the image.</param>
+    /// <summary>Returns null if the data is truncated, unsorted or out of range.</summary>
+    /// <param name="version">The image version.</param>
     public static ImmutableSortedDictionary<long, JobImage>? ReadJobs(this ref FieldReader from, long version)
     {
         ImmutableSortedDictionary<long, JobImage>.Builder jobs = ImmutableSortedDictionary.CreateBuilder<long, JobImage>();

@@ -6,8 +6,8 @@ using GoQueue.Metadata.Cluster;
 namespace GoQueue.Metadata.Encoding;
 
 /// <summary>
-/// The nodes that a body mentions, in the order of first mention; the body stands behind the table and says a node in two bytes. One of these collects
-/// the body while it fills the table.
+/// Buffers a body while building a table of the nodes that it references, in order of first use. The body is written after the table and
+/// refers to each node by a two-byte index.
 /// </summary>
 internal sealed class NodeTableWriter
 {
@@ -27,7 +27,7 @@ internal sealed class NodeTableWriter
         body.WriteInt16(places[node]);
     }
 
-    /// <summary>-1 for nobody.</summary>
+    /// <summary>Writes a node's index, or -1 for null.</summary>
     public void WriteNodeOrNone(NodeId? node)
     {
         if (node is { } known)
@@ -40,7 +40,7 @@ internal sealed class NodeTableWriter
         }
     }
 
-    /// <summary>At most 255.</summary>
+    /// <summary>Writes a list of at most 255 nodes.</summary>
     public void WriteNodes(NodeList nodes)
     {
         body.WriteByte(checked((byte)nodes.Count));
@@ -62,7 +62,9 @@ internal sealed class NodeTableWriter
     }
 }
 
-/// <summary>The reading side; checks that nodes are mentioned in the order of the table, so that what is read is written back the same.</summary>
+/// <summary>
+/// Reads a node table. Checks that nodes are first referenced in table order, so that re-encoding produces identical bytes.
+/// </summary>
 internal sealed class NodeTableReader
 {
     private readonly NodeId[] nodes;
@@ -70,10 +72,10 @@ internal sealed class NodeTableReader
 
     private NodeTableReader(NodeId[] nodes) => this.nodes = nodes;
 
-    /// <summary>Every node of the table was mentioned.</summary>
+    /// <summary>True if every node in the table was referenced.</summary>
     public bool IsUsedUp => mentioned == nodes.Length;
 
-    /// <param name="names">Nodes seen before, so that a thousand topics share one string.</param>
+    /// <param name="names">Interns node names, so that all topics share one string per node.</param>
     public static NodeTableReader Read(ref FieldReader from, Dictionary<string, NodeId> names)
     {
         NodeId[] nodes = new NodeId[from.ReadCount(itemSize: 2, short.MaxValue)];

@@ -5,7 +5,7 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Metadata.Encoding;
 
-/// <summary>Where added partitions got their keys from, in snapshots (docs/internals/metadata-snapshot.md).</summary>
+/// <summary>Encodes the origins of added partitions in snapshots (docs/internals/metadata-snapshot.md).</summary>
 internal static class OriginFields
 {
     private const int Size = 4 + 4 + 8 + 8;
@@ -24,7 +24,7 @@ internal static class OriginFields
         }
     }
 
-    /// <summary>The partitions with their origins; broken when one does not fit.</summary>
+    /// <summary>Returns the partitions with their origins. An invalid origin marks the reader as broken.</summary>
     public static IReadOnlyList<PartitionImage> ReadOrigins(this ref FieldReader from, IReadOnlyList<PartitionImage> partitions)
     {
         int count = from.ReadCount(Size, partitions.Count);
@@ -34,7 +34,7 @@ internal static class OriginFields
         }
 
         PartitionImage[] with = [.. partitions];
-        int previous = 0; // the first partition was never added
+        int previous = 0; // Partition 0 never has an origin.
         for (int i = 0; i < count; i++)
         {
             int index = from.ReadInt32();

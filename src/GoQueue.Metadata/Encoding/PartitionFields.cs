@@ -6,8 +6,8 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Metadata.Encoding;
 
 /// <summary>
-/// Partitions in version 2 (docs/internals/metadata-commands.md): the replicas by name, everything that is a part of them as bits, 33 bytes each with three
-/// replicas.
+/// Encodes partitions in version 2 (docs/internals/metadata-commands.md). Replicas are listed by node, and their subsets as bit masks. A
+/// partition with three replicas takes 33 bytes.
 /// </summary>
 internal static class PartitionFields
 {
@@ -37,7 +37,7 @@ internal static class PartitionFields
         table.WriteTo(to);
     }
 
-    /// <summary>The layout is for <see cref="PartitionLayout"/> to judge.</summary>
+    /// <summary>Reads partitions. The caller must validate them with <see cref="PartitionLayout"/>.</summary>
     public static IReadOnlyList<PartitionImage> ReadPartitions(this ref FieldReader from, Dictionary<string, NodeId> names, int firstIndex = 0)
     {
         NodeTableReader table = NodeTableReader.Read(ref from, names);

@@ -10,7 +10,7 @@ namespace GoQueue.Metadata.Encoding;
 /// <summary>Schemas and subjects in commands and snapshots (docs/internals/metadata-commands.md, metadata-snapshot.md).</summary>
 internal static class SchemaFields
 {
-    private const int MaxBytesPerCharacter = 3; // of a UTF-16 unit in UTF-8
+    private const int MaxBytesPerCharacter = 3; // UTF-8 bytes per UTF-16 code unit.
     private const int SmallestReference = 4 + 4 + 4;
     private const int SmallestSchema = 4 + 16 + 1 + 4 + 4;
     private const int SmallestSubject = 4 + 1 + 1 + 8 + 4;
@@ -18,7 +18,7 @@ internal static class SchemaFields
 
     private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
-    /// <summary>Any text: its length in bytes, int32, and UTF-8.</summary>
+    /// <summary>Writes arbitrary text as an int32 byte length followed by UTF-8.</summary>
     public static void WriteText(this IBufferWriter<byte> to, string text)
     {
         to.WriteInt32(Utf8.GetByteCount(text));
@@ -37,7 +37,7 @@ internal static class SchemaFields
         }
         catch (DecoderFallbackException)
         {
-            // as too long a text
+            // Invalid UTF-8 breaks the reader, like text that is too long.
         }
 
         from.Break();
@@ -96,7 +96,7 @@ internal static class SchemaFields
         }
     }
 
-    /// <summary>Null when they are cut short, out of order or out of bounds.</summary>
+    /// <summary>Returns null if the data is truncated, unsorted or out of range.</summary>
     public static SchemaRegistry? ReadSchemas(this ref FieldReader from, long imageVersion)
     {
         CompatibilityLevel level = (CompatibilityLevel)from.ReadByte();

@@ -7,7 +7,7 @@ using GoQueue.Metadata.Settings;
 
 namespace GoQueue.Metadata.Encoding;
 
-/// <summary>Settings that the cluster keeps for its nodes (docs/internals/metadata-commands.md). An empty value stands for none.</summary>
+/// <summary>Encodes the node settings stored in the cluster (docs/internals/metadata-commands.md). An empty value means unset.</summary>
 internal static class SettingFields
 {
     public static void WriteSettingChanges(this IBufferWriter<byte> to, AlterSettingsCommand alter)
@@ -44,7 +44,7 @@ internal static class SettingFields
         }
     }
 
-    /// <summary>Null when they are cut short, out of order or out of bounds.</summary>
+    /// <summary>Returns null if the data is truncated, unsorted or out of range.</summary>
     public static SettingRegistry? ReadStoredSettings(this ref FieldReader from)
     {
         SettingRegistry settings = SettingRegistry.Empty;

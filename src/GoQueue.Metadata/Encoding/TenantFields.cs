@@ -38,7 +38,7 @@ internal static class TenantFields
         }
     }
 
-    /// <summary>One of a kind that is not known breaks the reader, and one that is written in another version.</summary>
+    /// <summary>Reads a tenant change. An unknown kind, or a version that does not match the content, marks the reader as broken.</summary>
     public static TenantChange ReadTenantChange(this ref FieldReader from, short version)
     {
         ChangeKind kind = (ChangeKind)from.ReadByte();
@@ -81,7 +81,7 @@ internal static class TenantFields
         }
     }
 
-    /// <summary>Null when they are cut short, out of order or out of bounds.</summary>
+    /// <summary>Returns null if the data is truncated, unsorted or out of range.</summary>
     public static TenantRegistry? ReadTenants(this ref FieldReader from)
     {
         TenantImage[] all = new TenantImage[from.ReadCount(itemSize: 11, TenantRegistry.MaxCount)];
@@ -102,7 +102,7 @@ internal static class TenantFields
         }
     }
 
-    /// <summary>Null when they are cut short, out of order or out of bounds.</summary>
+    /// <summary>Returns null if the data is truncated, unsorted or out of range.</summary>
     public static QuotaRegistry? ReadQuotas(this ref FieldReader from)
     {
         QuotaRegistry quotas = QuotaRegistry.Empty;
@@ -128,7 +128,7 @@ internal static class TenantFields
         to.WriteName(creator.Client);
     }
 
-    /// <param name="mayBeNone">Else it is left out where there is none.</param>
+    /// <param name="mayBeNone">False if the format omits the field when there is no creator, which makes an empty creator invalid.</param>
     public static Creator ReadCreator(this ref FieldReader from, bool mayBeNone)
     {
         Creator creator = new(from.ReadName(QuotaSubject.MaxLength), from.ReadName(QuotaSubject.MaxLength));
@@ -152,7 +152,7 @@ internal static class TenantFields
         }
     }
 
-    /// <summary>Limits of a resource that is not known, out of order or without a number break the reader.</summary>
+    /// <summary>Reads a quota. An unknown or unsorted resource, or a zero limit, marks the reader as broken.</summary>
     private static (QuotaSubject Subject, Quota Quota) ReadQuota(this ref FieldReader from)
     {
         QuotaSubject subject = new((QuotaKind)from.ReadByte(), from.ReadName(QuotaSubject.MaxLength));

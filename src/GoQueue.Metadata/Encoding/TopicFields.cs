@@ -9,8 +9,8 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Metadata.Encoding;
 
 /// <summary>
-/// The field groups that commands and snapshots share (docs/internals/metadata-commands.md): topic settings, and how partitions were written in version
-/// 1, when each had one replica that led.
+/// Encodes fields shared by commands and snapshots (docs/internals/metadata-commands.md): topic settings, and version 1 partitions, whose
+/// only replica was the leader.
 /// </summary>
 internal static class TopicFields
 {
@@ -23,7 +23,9 @@ internal static class TopicFields
     /// <summary>Whether a setting of format level 2 differs from its default. Otherwise, those settings are not written.</summary>
     public static bool NeedsLevelTwo(TopicSettings settings) => settings.SchemaSubject != SchemaSubject.Any;
 
-    /// <param name="level">Of the cluster: below 1 the settings that came with it have their defaults, and are left out.</param>
+    /// <param name="level">
+    /// The cluster's format level. Below level 1, the settings introduced by that level have their defaults and are omitted.
+    /// </param>
     public static void WriteSettings(this IBufferWriter<byte> to, TopicSettings settings, byte level)
     {
         to.WriteInt64(settings.RetentionMillis);
@@ -68,8 +70,11 @@ internal static class TopicFields
         }
     }
 
-    /// <summary>The values are for <see cref="TopicSettings.Validate"/> to judge.</summary>
-    /// <param name="version">Of the command or the snapshot: 1 before there were replicas, where one is all a topic has and needs; 2 before there were leases; 3 before there were bounds of timestamps, message ids, weights of priorities, tracing and schemas.</param>
+    /// <summary>Reads topic settings. The caller must check them with <see cref="TopicSettings.Validate"/>.</summary>
+    /// <param name="version">
+    /// The command or snapshot version. Version 1 predates replication, so a topic has and requires one replica. Version 2 predates leases.
+    /// Version 3 predates timestamp limits, message ids, priority weights, tracing and schemas.
+    /// </param>
     public static TopicSettings ReadSettings(this ref FieldReader from, int version)
     {
         TopicSettings settings = new()
@@ -118,8 +123,8 @@ internal static class TopicFields
         return (packed & LevelTwoFlag) == 0 ? settings : ReadLevelTwoSettings(ref from, settings);
     }
 
-    /// <summary>The layout is for <see cref="PartitionLayout.Validate"/> to judge.</summary>
-    /// <param name="names">Node names seen before, so that a thousand topics share one string.</param>
+    /// <summary>Reads version 1 partitions. The caller must check them with <see cref="PartitionLayout.Validate"/>.</summary>
+    /// <param name="names">Interns node names, so that all topics share one string per node.</param>
     public static IReadOnlyList<PartitionImage> ReadPartitionsV1(this ref FieldReader from, Dictionary<string, NodeId> names)
     {
         NodeId[] nodes = new NodeId[from.ReadCount(itemSize: 2, PartitionLayout.MaxPartitions)];

@@ -34,7 +34,7 @@ internal static class TopicImageFields
         }
     }
 
-    /// <summary>Null when it is cut short. <see cref="FindFault"/> judges the rest.</summary>
+    /// <summary>Reads a topic, or returns null if it is truncated. <see cref="FindFault"/> validates the content.</summary>
     public static TopicImage? ReadTopic(this ref FieldReader from, Dictionary<string, NodeId> nodes, byte format)
     {
         TopicImage topic = new()
@@ -73,8 +73,8 @@ internal static class TopicImageFields
         return from.IsBroken ? null : topic;
     }
 
-    /// <summary>Null when the topic keeps the rules of topics.</summary>
-    /// <param name="version">Of the image.</param>
+    /// <summary>Returns null if the topic is valid, or else the reason.</summary>
+    /// <param name="version">The image version.</param>
     public static string? FindFault(this TopicImage topic, long version)
     {
         Error? broken = TopicIds.Validate(topic.Id) ?? TopicName.ValidateQualified(topic.Name) ?? topic.Settings.Validate() ?? PartitionLayout.Validate(topic.Partitions);

@@ -14,10 +14,10 @@ internal static class TransactionFields
     private const int SmallestTransaction = 2 + 8 + 2 + 4 + 1 + 2 + 8 + 8 + 8 + 8 + 8 + 8 + 2 + 1 + 8 + 2 + 1 + 4;
     private const int PartitionSize = 16 + 4;
 
-    /// <summary>Beside how a transaction ended, and beside the state of one that is being ended.</summary>
+    /// <summary>A flag bit in the byte that holds a transaction's outcome or the state of an ending transaction.</summary>
     private const byte GoesOn = 0x10;
 
-    /// <summary>Beside how a transaction ended.</summary>
+    /// <summary>A flag bit in the byte that holds a transaction's outcome.</summary>
     private const byte KeepsIdentity = 0x20;
 
     private enum ChangeKind : byte
@@ -86,7 +86,7 @@ internal static class TransactionFields
 
         if (haveCreators && !AlterTransactionsCommand.HaveCreators(changes))
         {
-            from.Break(); // that is written as version 1
+            from.Break(); // Not canonical: this value is encoded as version 1.
         }
 
         return new AlterTransactionsCommand(changes, at);
@@ -119,7 +119,7 @@ internal static class TransactionFields
         }
     }
 
-    /// <summary>Null when they are cut short, out of order or out of bounds.</summary>
+    /// <summary>Returns null if the data is truncated, unsorted or out of range.</summary>
     public static TransactionRegistry? ReadTransactions(this ref FieldReader from, ProducerId nextProducerId, bool haveCreators)
     {
         TransactionRegistry.Builder transactions = new(TransactionRegistry.Empty);

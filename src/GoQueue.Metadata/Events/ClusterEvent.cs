@@ -2,13 +2,14 @@ using GoQueue.Core;
 
 namespace GoQueue.Metadata.Events;
 
-/// <summary>Something that an operator must be able to find later: a choice that may have cost acknowledged records (L5).</summary>
-/// <param name="Version">The image version it came with.</param>
-/// <param name="Leader">Who was chosen, or who stayed.</param>
-/// <param name="Before">Who led before, when that is known.</param>
-/// <param name="LeaderEpoch">Of the partition after it.</param>
+/// <summary>Records, for operators, a decision that may have lost acknowledged records (L5).</summary>
+/// <param name="Version">The image version at which the event occurred.</param>
+/// <param name="Leader">The node that was elected or that remained.</param>
+/// <param name="Before">The previous leader, if known.</param>
+/// <param name="LeaderEpoch">The partition's leader epoch after the event.</param>
 /// <param name="AtRisk">
-/// Offsets that may be lost or replaced: what replicas with an older history had to cut, committed or not. Null while none of them came back to tell.
+/// The offsets that may be lost or overwritten: those that diverged replicas truncated, committed or not. Null until such a replica returns
+/// and reports.
 /// </param>
 public sealed record ClusterEvent(
     long Version,
@@ -19,6 +20,6 @@ public sealed record ClusterEvent(
     LeaderEpoch LeaderEpoch,
     OffsetRange? AtRisk)
 {
-    /// <summary>A leader was chosen that may lack records.</summary>
+    /// <summary>True if the event is the election of a leader that may lack records.</summary>
     public bool IsElection => Kind is ClusterEventKind.UncleanElection or ClusterEventKind.ForcedElection;
 }

@@ -1,20 +1,20 @@
 namespace GoQueue.Metadata.Events;
 
-/// <summary>What happened.</summary>
+/// <summary>The type of a cluster event.</summary>
 public enum ClusterEventKind : byte
 {
     /// <summary>A replica outside ISR and ELR became the leader because the topic allows it.</summary>
     UncleanElection = 1,
 
-    /// <summary>The same, because an operator asked for it.</summary>
+    /// <summary>A replica outside the ISR and ELR became the leader because an operator forced the election.</summary>
     ForcedElection = 2,
 
     /// <summary>
-    /// The last replica of a topic that does not flush before acknowledging came back from an unclean stop. It keeps its place, because nobody holds
-    /// more; what it had not flushed may be gone.
+    /// The last replica of a topic that acknowledges before fsync restarted after an unclean shutdown. It stays eligible because no replica
+    /// has more data, but its unflushed records may be lost.
     /// </summary>
     LastReplicaUnclean = 3,
 
-    /// <summary>The last replica came back with another disk: every record is gone from it, and nobody leads.</summary>
+    /// <summary>The last replica restarted with a different disk. It has lost all records, and the partition has no leader.</summary>
     LastReplicaLost = 4,
 }

@@ -3,10 +3,12 @@ using GoQueue.Core;
 
 namespace GoQueue.Metadata.Events;
 
-/// <summary>The newest events, oldest first, and how many there ever were. Immutable; adding costs the same however long it is.</summary>
+/// <summary>
+/// The most recent events, oldest first, and the total event count. Immutable; the cost of adding does not grow with the history.
+/// </summary>
 internal sealed class EventHistory
 {
-    /// <summary>Events kept; older ones stand in the logs of the nodes.</summary>
+    /// <summary>The number of events retained. Older events remain only in the nodes' logs.</summary>
     public const int MaxEvents = 1000;
 
     public static readonly EventHistory Empty = new([], 0);
@@ -26,8 +28,8 @@ internal sealed class EventHistory
     public static EventHistory From(IEnumerable<ClusterEvent> newest, long total) => new([.. newest], total);
 
     /// <summary>
-    /// The event of the election under which this leadership began, its range widened by this one; the same history when it holds it already. Null when no such event is
-    /// kept.
+    /// Widens the at-risk range of the election event for this leader epoch. Returns this instance if the range is already covered, or null
+    /// if no such event is retained.
     /// </summary>
     public EventHistory? WithLoss(TopicPartition partition, LeaderEpoch leaderEpoch, OffsetRange range, out ClusterEvent? amended)
     {

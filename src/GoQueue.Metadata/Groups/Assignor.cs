@@ -1,17 +1,17 @@
 namespace GoQueue.Metadata.Groups;
 
-/// <summary>How the partitions of an exclusive group are given to its members. Numbers are part of formats.</summary>
+/// <summary>The partition assignment strategy of an exclusive group. The numbers are part of the formats.</summary>
 public enum Assignor
 {
     /// <summary>Balanced to within one partition, with the least movement.</summary>
     Sticky = 0,
 
-    /// <summary>Neighbouring partitions of each topic together: members get the same numbers of different topics.</summary>
+    /// <summary>Contiguous partitions per topic, so that a member gets the same partition numbers of different topics.</summary>
     Range = 1,
 
-    /// <summary>One after the other, over all topics.</summary>
+    /// <summary>Round-robin across all topics.</summary>
     RoundRobin = 2,
 
-    /// <summary>Everything to one member; the others stand by, and the one that joined first takes over when it is gone.</summary>
+    /// <summary>One active member gets all partitions. The oldest standby member takes over when it leaves.</summary>
     Single = 3,
 }

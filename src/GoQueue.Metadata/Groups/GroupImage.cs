@@ -3,14 +3,14 @@ using GoQueue.Core;
 
 namespace GoQueue.Metadata.Groups;
 
-/// <summary>One consumer group as the metadata log knows it. Immutable; a change makes another one that shares what did not change.</summary>
+/// <summary>The metadata of one consumer group. Immutable; a change creates a copy that shares the unchanged parts.</summary>
 /// <remarks>
-/// Always true (checked where a state is made): a partition has at most one owner, and that is a member; its epoch is at most the group's; a shared group has no
-/// owners; a group without members has no topics.
+/// Invariants, checked whenever a state is built: a partition has at most one owner, which is a member; an owner's epoch is at most the
+/// group epoch; a shared group has no owners; a group without members has no topics.
 /// </remarks>
 public sealed record GroupImage
 {
-    /// <summary>Each of them is heard of every few seconds.</summary>
+    /// <summary>The maximum number of members. Each sends a heartbeat every few seconds.</summary>
     public const int MaxMembers = 50_000;
 
     private MemberIndex? index;
@@ -29,40 +29,46 @@ public sealed record GroupImage
 
     public required UnixMillis Created { get; init; }
 
-    /// <summary>Delivers nothing until it is resumed.</summary>
+    /// <summary>True if deliveries are stopped until the group is resumed.</summary>
     public bool IsPaused { get; init; }
 
-    /// <summary>Raised by every change of members and owners; 0 before the first.</summary>
+    /// <summary>The group epoch. Starts at 0 and is incremented by every membership or assignment change.</summary>
     public int Epoch { get; init; }
 
-    /// <summary>The image version of its last change; what a change of members and owners is based on.</summary>
+    /// <summary>The image version of the group's last change. A rebalance uses it as its expected version.</summary>
     public required long Version { get; init; }
 
-    /// <summary>The number that the next member gets at least.</summary>
+    /// <summary>The lowest number that the next member can get.</summary>
     public int NextMember { get; init; } = 1;
 
-    /// <summary>When members last came or went, or somebody without membership used it; by the clock of who said so. Without members it is kept for a time from here.</summary>
+    /// <summary>
+    /// The time, on the proposer's clock, of the last membership change or use by a non-member. An empty group's retention counts from this
+    /// time.
+    /// </summary>
     public required UnixMillis LastUsed { get; init; }
 
-    /// <summary>Why partitions were last moved, in a sentence; null when they never were.</summary>
+    /// <summary>The human-readable reason for the last rebalance; null if there was none.</summary>
     public string? LastRebalance { get; init; }
 
-    /// <summary>None when there was no rebalance.</summary>
+    /// <summary>The time of the last rebalance; None if there was none.</summary>
     public UnixMillis LastRebalanceAt { get; init; } = UnixMillis.None;
 
-    /// <summary>In order of their numbers, which is the order in which they joined.</summary>
+    /// <summary>The members, sorted by number, which is their join order.</summary>
     public IReadOnlyList<MemberImage> Members { get; init; } = [];
 
-    /// <summary>What the members read, in order of topic ids.</summary>
+    /// <summary>The subscribed topics, sorted by topic id.</summary>
     public IReadOnlyList<GroupTopic> Topics { get; init; } = [];
 
-    /// <summary>Its members say who reads what, and <see cref="Assignor"/> does not count until they are gone.</summary>
+    /// <summary>True if the group uses client-side assignment. <see cref="Assignor"/> is ignored until those members leave.</summary>
     public bool IsAssignedByMembers => Members is [{ IsAssignedByMembers: true }, ..];
 
-    /// <summary>Some partition is on its way from one member to another, or waits for its first.</summary>
+    /// <summary>True if any partition is moving between members or has no owner yet.</summary>
     public bool IsRebalancing => Index.IsRebalancing;
 
-    /// <summary>Two readers may both make it at first; they are equal, so either may stay. A copy with other members or topics makes its own.</summary>
+    /// <summary>
+    /// The member index, built lazily and rebuilt for a copy with different members or topics. Racing readers build equal indexes, so no
+    /// lock is needed.
+    /// </summary>
     private MemberIndex Index
     {
         get
@@ -84,15 +90,15 @@ public sealed record GroupImage
         return at >= 0;
     }
 
-    /// <summary>Who joined with this id. Quick once the first of an image has asked.</summary>
+    /// <summary>Finds a member by its join id. The first lookup on an image builds an index.</summary>
     public bool TryGetMember(JoinId joinId, [MaybeNullWhen(false)] out MemberImage member) => Index.TryGet(joinId, out member);
 
-    /// <summary>The static member with this id. Quick once the first of an image has asked.</summary>
+    /// <summary>Finds a static member by its instance id. The first lookup on an image builds an index.</summary>
     public bool TryGetInstance(string instanceId, [MaybeNullWhen(false)] out MemberImage member) => Index.TryGet(instanceId, out member);
 
     /// <summary>
-    /// The member with this id, as clients write it: the one it got, or the one it joined with. Codes: UnknownMember for an id that this group never gave out, FencedMember for
-    /// one that is no member any more.
+    /// Finds a member by the member id or join id that a client sends. Errors: <c>UnknownMember</c> for an id that this group never issued,
+    /// <c>FencedMember</c> for a former member.
     /// </summary>
     public Result<MemberImage> FindMember(string? id)
     {
@@ -109,7 +115,7 @@ public sealed record GroupImage
                 + "again");
     }
 
-    /// <summary>Who has the partition; nobody when the group does not read it.</summary>
+    /// <summary>Returns the partition's owner, or no owner if the group does not consume the partition.</summary>
     public PartitionOwner OwnerOf(TopicPartition partition)
     {
         GroupTopic? topic = FindTopic(partition.Topic);
@@ -117,7 +123,10 @@ public sealed record GroupImage
         return topic is not null && (uint)index < (uint)topic.Partitions.Count ? topic.Partitions[index] : default;
     }
 
-    /// <summary>What this member has; in a shared group every partition of its topics. Nothing for who is no member. Quick once the first of an image has asked.</summary>
+    /// <summary>
+    /// Returns a member's partitions: in a shared group, all partitions of its topics; for a non-member, none. The first lookup on an image
+    /// builds an index.
+    /// </summary>
     public MemberPartitions PartitionsOf(int member) => Index.Of(member);
 
     internal GroupTopic? FindTopic(TopicId id)

@@ -1,11 +1,11 @@
 namespace GoQueue.Metadata.Groups;
 
-/// <summary>What a group keeps in order when several consumers, or several attempts, work on its messages. Numbers are part of formats.</summary>
+/// <summary>A group's ordering guarantee across concurrent consumers and redeliveries. The numbers are part of the formats.</summary>
 public enum GroupOrder
 {
-    /// <summary>Nothing: a message that comes back does not hold up others.</summary>
+    /// <summary>No ordering: a redelivered message does not block others.</summary>
     None = 0,
 
-    /// <summary>The messages of each key: while some are worked on, later ones wait (Q15).</summary>
+    /// <summary>Per-key ordering: later messages of a key wait while earlier ones are in flight (Q15).</summary>
     Key = 1,
 }

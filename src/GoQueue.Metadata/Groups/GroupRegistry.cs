@@ -7,7 +7,9 @@ namespace GoQueue.Metadata.Groups;
 /// <summary>The groups of an image: persistent trees by name, by id, by name without regard to case, and by last change. Immutable.</summary>
 internal sealed class GroupRegistry
 {
-    /// <summary>A poll with a new name makes a group: the bound is what a loop over random names may cost.</summary>
+    /// <summary>
+    /// The maximum number of groups. A poll with a new name creates a group, so this bounds the cost of a client that uses random names.
+    /// </summary>
     public const int MaxGroups = 100_000;
 
     public static readonly GroupRegistry Empty = new(
@@ -36,7 +38,7 @@ internal sealed class GroupRegistry
 
     public int Count => byName.Count;
 
-    /// <summary>Two readers may both make it at first; the lists are equal, so either may stay.</summary>
+    /// <summary>The groups sorted by name, built lazily. Racing readers build equal lists, so no lock is needed.</summary>
     public IReadOnlyList<GroupImage> InNameOrder => inOrder ??= [.. byName.Values];
 
     public bool TryGet(string name, [MaybeNullWhen(false)] out GroupImage group) => byName.TryGetValue(name, out group);
@@ -47,7 +49,7 @@ internal sealed class GroupRegistry
         return names.TryGetValue(id, out string? name) && byName.TryGetValue(name, out group);
     }
 
-    /// <summary>How the name is spelled that differs from this one only in case; null when there is none.</summary>
+    /// <summary>Returns the existing group name that matches when case is ignored; null if there is none.</summary>
     public string? SpellingOf(string name) => spellings.TryGetValue(name, out string? spelling) ? spelling : null;
 
     /// <summary>The groups that changed after the image of this version, oldest change first.</summary>
@@ -63,7 +65,7 @@ internal sealed class GroupRegistry
     public GroupRegistry Add(GroupImage group) =>
         new(byName.Add(group.Name, group), names.Add(group.Id, group.Name), spellings.Add(group.Name, group.Name), byChange.Add((group.Version, group.Name)));
 
-    /// <summary>The same group in another state.</summary>
+    /// <summary>Returns the registry with an existing group updated.</summary>
     public GroupRegistry Replace(GroupImage after) =>
         new(byName.SetItem(after.Name, after), names, spellings, byChange.Remove((byName[after.Name].Version, after.Name)).Add((after.Version, after.Name)));
 

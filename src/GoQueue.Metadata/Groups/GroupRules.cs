@@ -3,10 +3,12 @@ using GoQueue.Metadata.Commands;
 
 namespace GoQueue.Metadata.Groups;
 
-/// <summary>How the members and owners of a group get from one state to the next. Every owner of a partition is written here.</summary>
+/// <summary>The state transitions of a group's members and assignments. Only this class sets partition owners.</summary>
 internal static class GroupRules
 {
-    /// <summary>The state after a rebalance, or why it does not fit. Linear in members and in the partitions of topics that change.</summary>
+    /// <summary>
+    /// Returns the group after a rebalance, or an error. Takes linear time in the members and the partitions of the changed topics.
+    /// </summary>
     public static Result<GroupImage> Next(GroupImage before, RebalanceGroupCommand command, long version)
     {
         if (before.Version != command.ExpectedVersion)

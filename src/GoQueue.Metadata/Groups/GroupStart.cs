@@ -1,11 +1,11 @@
 namespace GoQueue.Metadata.Groups;
 
-/// <summary>Where a new group begins to read. Numbers are part of formats.</summary>
+/// <summary>Where a new group starts to consume. The numbers are part of the formats.</summary>
 public enum GroupStart
 {
-    /// <summary>With the oldest message that is kept.</summary>
+    /// <summary>At the oldest retained message.</summary>
     Earliest = 0,
 
-    /// <summary>With what is published from now on.</summary>
+    /// <summary>At the messages published after the group is created.</summary>
     Latest = 1,
 }

@@ -3,18 +3,20 @@ using GoQueue.Core;
 
 namespace GoQueue.Metadata.Groups;
 
-/// <summary>A member of a group. Never given out twice, not even to a later group of the same name: the text has a part of the group's id.</summary>
-/// <param name="Number">1 or more, rising in the group.</param>
+/// <summary>
+/// The id of a group member. Its text includes part of the group id, so it is never reused, even by a later group with the same name.
+/// </summary>
+/// <param name="Number">The member number, which starts at 1 and increases within the group.</param>
 public readonly record struct MemberId(GroupId Group, int Number) : IComparable<MemberId>
 {
     private const int MarkLength = 6;
 
     public int CompareTo(MemberId other) => (Group, Number).CompareTo((other.Group, other.Number));
 
-    /// <summary>As clients see it: <c>m-3-9f2c41</c>.</summary>
+    /// <summary>Formats the id as clients see it: <c>m-3-9f2c41</c>.</summary>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"m-{Number}-{Mark(Group)}");
 
-    /// <summary>False for anything that <see cref="ToString"/> does not make for this group.</summary>
+    /// <summary>Parses a member id. Returns false for any text that <see cref="ToString"/> does not produce for this group.</summary>
     public static bool TryParse(GroupId group, string? text, out MemberId id)
     {
         string[] parts = text is { Length: <= 32 } ? text.Split('-') : [];

@@ -4,7 +4,7 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Metadata.Groups;
 
-/// <summary>One member of a group as the metadata log knows it. When it was last heard of is known to the group's coordinator alone.</summary>
+/// <summary>The metadata of one group member. Only the group coordinator knows the time of its last heartbeat.</summary>
 public sealed record MemberImage
 {
     public const int MaxTopics = 1000;
@@ -14,32 +14,37 @@ public sealed record MemberImage
 
     public required MemberId Id { get; init; }
 
-    /// <summary>What it joined with; no two members of a group have the same.</summary>
+    /// <summary>The idempotency key of the member's join request; unique within the group.</summary>
     public required JoinId JoinId { get; init; }
 
-    /// <summary>Of a static member, which gets its partitions back when it returns in time (G7); else null.</summary>
+    /// <summary>
+    /// The instance id of a static member, which regains its partitions if it returns in time (G7). Null for other members.
+    /// </summary>
     public string? InstanceId { get; init; }
 
-    /// <summary>For people: its address, and in brackets behind it the client that it runs.</summary>
+    /// <summary>The client's address followed by its client name in brackets, for display.</summary>
     public required string ClientHost { get; init; }
 
-    /// <summary>Names and patterns (<see cref="TopicPattern"/>), in ordinal order. A topic that does not exist yet counts from its creation on. None where members assign.</summary>
+    /// <summary>
+    /// The subscribed topic names and patterns (<see cref="TopicPattern"/>), in ordinal order. A topic that does not exist yet is included
+    /// once it is created. Empty with client-side assignment.
+    /// </summary>
     public required IReadOnlyList<string> Topics { get; init; }
 
-    /// <summary>Without a heartbeat for so long it is out. Whole milliseconds.</summary>
+    /// <summary>The member is evicted after this long without a heartbeat. Whole milliseconds.</summary>
     public required TimeSpan SessionTimeout { get; init; }
 
-    /// <summary>The group epoch it joined with.</summary>
+    /// <summary>The group epoch at which the member joined.</summary>
     public int Epoch { get; init; }
 
-    /// <summary>It gets its work from another member, not from the group's assignor.</summary>
+    /// <summary>True if another member, not the group's assignor, assigns this member's partitions.</summary>
     public bool IsAssignedByMembers => Topics.Count == 0;
 
-    /// <summary>What members read, each list once: most have the same as others.</summary>
+    /// <summary>Returns the members' distinct subscription lists. Most members share a list.</summary>
     public static IEnumerable<IReadOnlyList<string>> SubscriptionsOf(IEnumerable<MemberImage> members) =>
         members.Select(static member => member.Topics).Distinct(ReferenceEqualityComparer.Instance).Cast<IReadOnlyList<string>>();
 
-    /// <summary>Null when everything but id and epoch makes sense, else the refusal.</summary>
+    /// <summary>Validates all fields except the id and epoch. Returns null if they are valid, or else the error.</summary>
     public Error? Validate()
     {
         if (InstanceId is not null && GroupName.ValidateInstance(InstanceId) is { } wrongInstance)

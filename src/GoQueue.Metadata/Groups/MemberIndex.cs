@@ -4,7 +4,9 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Metadata.Groups;
 
-/// <summary>The members of a group's image by what they are asked for, and the partitions of each: made once for an image, in time linear in members and partitions.</summary>
+/// <summary>
+/// Lookup tables for a group's members and their partitions. Built once per image, in time linear in members and partitions.
+/// </summary>
 internal sealed class MemberIndex
 {
     private readonly IReadOnlyList<MemberImage> members;
@@ -27,7 +29,7 @@ internal sealed class MemberIndex
         }
     }
 
-    /// <summary>A partition is to be given back, or has no owner in an exclusive group.</summary>
+    /// <summary>True if a partition is revoked, or is unassigned in an exclusive group.</summary>
     public bool IsRebalancing { get; private set; }
 
     public bool IsOf(GroupImage group) => ReferenceEquals(members, group.Members) && ReferenceEquals(topics, group.Topics);
@@ -68,7 +70,7 @@ internal sealed class MemberIndex
         }
     }
 
-    /// <summary>Members with the same subscription have one list together.</summary>
+    /// <summary>Gives each member all partitions of its topics. Members with the same subscription share one list.</summary>
     private void ShareAll()
     {
         Dictionary<IReadOnlyList<string>, MemberPartitions> bySubscription = new(ReferenceEqualityComparer.Instance);

@@ -2,14 +2,14 @@ using GoQueue.Core;
 
 namespace GoQueue.Metadata.Groups;
 
-/// <summary>What a member has, in order of topic ids and partitions.</summary>
-/// <param name="Assigned">It may read these.</param>
-/// <param name="Revoked">It is to stop reading these and to say so; nobody else gets them before.</param>
+/// <summary>A member's partitions, sorted by topic id and partition.</summary>
+/// <param name="Assigned">The partitions that the member may consume.</param>
+/// <param name="Revoked">The partitions that the member must stop consuming and release. They are not reassigned until then.</param>
 public sealed record MemberPartitions(IReadOnlyList<TopicPartition> Assigned, IReadOnlyList<TopicPartition> Revoked)
 {
     public static readonly MemberPartitions None = new([], []);
 
-    /// <summary>The same partitions in both lists.</summary>
+    /// <summary>Returns true if the assigned and revoked partitions both equal those of the other instance.</summary>
     public bool IsSameAs(MemberPartitions other) =>
         ReferenceEquals(this, other) || (Assigned.SequenceEqual(other.Assigned) && Revoked.SequenceEqual(other.Revoked));
 }

@@ -10,20 +10,20 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Metadata.Planning;
 
 /// <summary>
-/// What admins see of the difference between two images: nodes, topics and where their partitions are, settings, access, tenants, quotas and schemas. Each registry is made a list of things with a text; what has
-/// not changed is the same object in both images and costs nothing.
+/// Computes the admin-visible differences between two images: nodes, topics and partition placement, settings, access, tenants, quotas and
+/// schemas. Each registry is compared as a list of named text values. Unchanged registries are skipped by reference equality.
 /// </summary>
 public static class ImageDifference
 {
-    /// <summary>Of a topic, called as everywhere outside.</summary>
+    /// <summary>The topic settings with their public API names.</summary>
     private static readonly (string Name, PropertyInfo Property)[] Settings =
     [
         .. typeof(TopicSettings).GetProperties(BindingFlags.Public | BindingFlags.Instance)
             .Select(static property => (JsonNamingPolicy.CamelCase.ConvertName(property.Name.Replace("Millis", "Ms", StringComparison.Ordinal)), property)).OrderBy(static setting => setting.Item1, StringComparer.Ordinal),
     ];
 
-    /// <summary>The same for the same images, on every node.</summary>
-    /// <param name="after">Follows from <paramref name="before"/>.</param>
+    /// <summary>Returns the changes between two images. The result is identical on every node.</summary>
+    /// <param name="after">An image derived from <paramref name="before"/>.</param>
     public static IReadOnlyList<PlannedChange> Between(MetadataImage before, MetadataImage after) =>
     [
         .. Compare(before.BrokerRegistry, after.BrokerRegistry, static registry => registry.InOrder.Select(static broker => ($"node {broker.Node}", (string?)(broker.IsDraining ? "draining" : "active")))),
@@ -92,8 +92,8 @@ public static class ImageDifference
         }.Concat(subject.Versions.Select(version => ($"version {version.Version} of {subject.Name}", (string?)(version.IsDeleted ? "soft-deleted, still readable by id" : "active"))))),
     ];
 
-    /// <summary>What is there in both stands in the order of the first, what is new behind it.</summary>
-    /// <param name="list">Names each thing once; null as its text is as if it were not there.</param>
+    /// <summary>Lists the changes to existing items in their original order, followed by new items.</summary>
+    /// <param name="list">Returns uniquely named items. A null value means that the item is absent.</param>
     private static IEnumerable<PlannedChange> Compare<T>(T before, T after, Func<T, IEnumerable<(string What, string? Is)>> list)
         where T : class
     {

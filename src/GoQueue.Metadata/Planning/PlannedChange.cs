@@ -1,7 +1,7 @@
 namespace GoQueue.Metadata.Planning;
 
-/// <summary>One thing that an act would make otherwise, in words for people.</summary>
-/// <param name="What">Names it, once in a plan.</param>
-/// <param name="From">As it is; null when it is not there.</param>
-/// <param name="To">As it would be; null when it would be gone.</param>
+/// <summary>A human-readable description of one change that an operation would make.</summary>
+/// <param name="What">The name of the changed item; unique within a plan.</param>
+/// <param name="From">The current value; null if the item does not exist.</param>
+/// <param name="To">The new value; null if the item would be removed.</param>
 public readonly record struct PlannedChange(string What, string? From, string? To);

@@ -5,35 +5,37 @@ using GoQueue.Metadata.Brokers;
 namespace GoQueue.Metadata.Policy;
 
 /// <summary>
-/// Who is there, as one node sees it: heartbeats while it is the controller, links always. Monotonic time only; one owner.
+/// One node's failure detector for brokers. It always tracks connections, and also tracks heartbeats while the node is the controller. Uses
+/// monotonic time. Not thread-safe.
 /// </summary>
 /// <remarks>
-/// A broker is gone when it was not heard of for the time-out, or at once when its link was closed and an attempt after that refused: nobody listens there. (An
-/// attempt in between may end without an answer, while the process is being torn down.) A heartbeat that comes just after the close may have been on
-/// its way already; a later one proves that the process is there and only its port is not reached. A link that closes and comes up again, or falls
-/// silent, says nothing by itself. A new controller, and one that stood still itself, gives
-/// everybody a fresh time-out, because what it did not hear proves nothing.
+/// A broker is down when its heartbeats time out, or immediately when its connection closes and a later attempt is refused. (An attempt in
+/// between may get no response while the process exits.) A heartbeat just after the close may have been in flight already; a later one
+/// proves that the process is alive and only its port is unreachable. A connection that reconnects or goes silent proves nothing by itself.
+/// A new controller, or one that resumes from a pause, restarts all timeouts, because it could not have received heartbeats.
 /// </remarks>
 public sealed class BrokerLiveness(TimeSpan timeOut)
 {
-    /// <summary>How long after a close a heartbeat may still be one from before: a process that starts anew takes longer to register.</summary>
+    /// <summary>
+    /// How long after a close a heartbeat may still come from the old process. A restarted process takes longer to register.
+    /// </summary>
     private static readonly TimeSpan late = TimeSpan.FromMilliseconds(300);
 
     private readonly SortedDictionary<NodeId, Known> known = [];
 
-    /// <summary>This node begins to be the controller, or woke from a pause.</summary>
+    /// <summary>Restarts all timeouts. Called when this node becomes the controller or resumes from a pause.</summary>
     public void RenewAll(IEnumerable<BrokerImage> brokers, TimeSpan now)
     {
         foreach (BrokerImage broker in brokers)
         {
             Known renewed = Of(broker.Node);
             renewed.LastHeard = now;
-            renewed.HeardEpoch = BrokerEpoch.None; // a fresh time-out keeps who is unfenced; who is fenced has to be heard
+            renewed.HeardEpoch = BrokerEpoch.None; // Unfenced brokers stay unfenced; a fenced broker must send a new heartbeat.
         }
     }
 
-    /// <summary>A heartbeat came.</summary>
-    /// <param name="applied">The image version the broker has.</param>
+    /// <summary>Records a heartbeat.</summary>
+    /// <param name="applied">The image version that the broker has applied.</param>
     public void Heard(NodeId node, BrokerEpoch epoch, long applied, bool wantsToStop, TimeSpan now)
     {
         Known broker = Of(node);
@@ -49,15 +51,15 @@ public sealed class BrokerLiveness(TimeSpan timeOut)
         }
     }
 
-    /// <summary>A link to the node changed.</summary>
+    /// <summary>Records a change in the connection to a node.</summary>
     public void LinkChanged(PeerLinkChange change, TimeSpan now)
     {
         Known broker = Of(change.Peer);
-        broker.Incarnation = Guid.Empty; // what a link proved that is down speaks of a disk that may be gone since; another may be a member by now
+        broker.Incarnation = Guid.Empty; // The incarnation from a lost connection is stale; the disk may have been replaced since.
         switch (change.State)
         {
             case PeerLinkState.Up:
-                // Where nobody listened, another process does now: it is there, and what the one before said of itself does not count for it.
+                // After a refused connection this is a new process, so the previous process's heartbeats do not apply.
                 broker.HeardEpoch = broker.IsRefused ? BrokerEpoch.None : broker.HeardEpoch;
                 broker.ClosedAt = null;
                 broker.IsRefused = false;
@@ -74,14 +76,16 @@ public sealed class BrokerLiveness(TimeSpan timeOut)
 
     public bool IsGone(NodeId node, TimeSpan now) => known.TryGetValue(node, out Known? broker) && (broker.IsRefused || (broker.LastHeard is { } heard && now - heard >= timeOut));
 
-    /// <summary>It was heard under this registration and has applied it: it may be unfenced.</summary>
+    /// <summary>
+    /// Returns true if the broker may be unfenced: it sent a heartbeat in its current epoch and has applied its registration.
+    /// </summary>
     public bool IsReady(BrokerImage broker, TimeSpan now) =>
         known.TryGetValue(broker.Node, out Known? heard) && heard.HeardEpoch == broker.Epoch && heard.Applied >= broker.Epoch.Value && !IsGone(broker.Node, now);
 
-    /// <summary>It asked to stop under this registration.</summary>
+    /// <summary>Returns true if the broker requested a controlled shutdown in its current epoch.</summary>
     public bool WantsToStop(BrokerImage broker) => known.TryGetValue(broker.Node, out Known? heard) && heard.HeardEpoch == broker.Epoch && heard.WantsToStop;
 
-    /// <summary>The disk that each node's peer port proved, of those whose link is up.</summary>
+    /// <summary>The incarnation of each connected node, as verified by the peer handshake.</summary>
     public IReadOnlyDictionary<NodeId, Guid> Incarnations
     {
         get
@@ -111,10 +115,10 @@ public sealed class BrokerLiveness(TimeSpan timeOut)
 
     private sealed class Known
     {
-        /// <summary>Null: never, which proves nothing.</summary>
+        /// <summary>The time of the last heartbeat. Null means none yet, which does not count as a failure.</summary>
         public TimeSpan? LastHeard { get; set; }
 
-        /// <summary>When its link was last closed from there; null since it came up again, or was heard in spite of that.</summary>
+        /// <summary>When the peer last closed its connection. Null after a reconnect or a later heartbeat.</summary>
         public TimeSpan? ClosedAt { get; set; }
 
         public bool IsRefused { get; set; }

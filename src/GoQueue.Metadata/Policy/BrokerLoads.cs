@@ -4,7 +4,10 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Metadata.Policy;
 
-/// <summary>How much each broker that may get new replicas has: the measure of placing and balancing. Linear in the partitions when made.</summary>
+/// <summary>
+/// The replica and leader counts of the brokers that accept new replicas, used for placement and balancing. Built in time linear in the
+/// partitions.
+/// </summary>
 internal sealed class BrokerLoads
 {
     private readonly Dictionary<NodeId, int> places = [];
@@ -22,10 +25,10 @@ internal sealed class BrokerLoads
         }
     }
 
-    /// <summary>In order of node ids.</summary>
+    /// <summary>The brokers, sorted by node id.</summary>
     public IReadOnlyList<BrokerImage> Brokers { get; }
 
-    /// <param name="brokers">Those that count.</param>
+    /// <param name="brokers">The brokers to include.</param>
     public static BrokerLoads Of(MetadataImage image, IEnumerable<BrokerImage> brokers)
     {
         BrokerLoads loads = new([.. brokers]);
@@ -46,7 +49,7 @@ internal sealed class BrokerLoads
 
     public int ReplicasOf(int place) => replicas[place];
 
-    /// <summary>Partitions that prefer it as their leader.</summary>
+    /// <summary>Returns the number of partitions for which the broker is the preferred leader.</summary>
     public int LeadersOf(int place) => leaders[place];
 
     public int PlaceOf(NodeId node) => places[node];

@@ -4,18 +4,18 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Metadata.Policy;
 
-/// <summary>What decisions are made on: one image, and what the controller knows beyond it of who is there. Immutable.</summary>
+/// <summary>The input for controller decisions: one image and the controller's view of broker liveness. Immutable.</summary>
 public sealed class ClusterView
 {
-    private readonly Dictionary<NodeId, Standing> standings = []; // looked up, never walked: its order means nothing
+    private readonly Dictionary<NodeId, Standing> standings = []; // Used only for lookups, so its order does not matter.
 
-    /// <summary>Everybody is there whom the image does not call fenced: the view of a node that is not the controller.</summary>
+    /// <summary>Creates the view of a node other than the controller, in which every unfenced broker is alive.</summary>
     public ClusterView(MetadataImage image)
         : this(image, static _ => false)
     {
     }
 
-    /// <param name="isGone">Asked once for each broker.</param>
+    /// <param name="isGone">Called once for each broker.</param>
     public ClusterView(MetadataImage image, Func<BrokerImage, bool> isGone)
     {
         Image = image;
@@ -27,10 +27,10 @@ public sealed class ClusterView
 
     public MetadataImage Image { get; }
 
-    /// <summary>It may be made a leader now.</summary>
+    /// <summary>Returns true if the broker can be elected leader now.</summary>
     public bool MayLead(NodeId node) => standings.TryGetValue(node, out Standing standing) && !standing.IsGone && !standing.IsStopping;
 
-    /// <summary>It is not there: fenced, about to be, or never registered.</summary>
+    /// <summary>Returns true if the broker is fenced, about to be fenced, or unregistered.</summary>
     public bool IsGone(NodeId node) => !standings.TryGetValue(node, out Standing standing) || standing.IsGone;
 
     public bool IsStopping(NodeId node) => standings.TryGetValue(node, out Standing standing) && standing.IsStopping;
@@ -38,8 +38,8 @@ public sealed class ClusterView
     public bool IsDraining(NodeId node) => standings.TryGetValue(node, out Standing standing) && standing.IsDraining;
 
     /// <summary>
-    /// Nothing can be due: it is led by somebody who stays, everybody in sync is there and stays, and nothing moves. Allocates nothing, because it is asked
-    /// for every partition of a topic whenever one of them changes.
+    /// Returns true if the partition needs no change: its leader is staying, all in-sync replicas are alive and staying, and no
+    /// reassignment is running. Allocation-free, because it runs for every partition of a topic whenever one of them changes.
     /// </summary>
     public bool IsAtRest(PartitionImage partition)
     {

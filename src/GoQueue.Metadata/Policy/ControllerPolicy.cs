@@ -5,17 +5,17 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Metadata.Policy;
 
-/// <summary>What the controller proposes. Pure: the same image, liveness and time give the same commands.</summary>
+/// <summary>Computes the controller's proposals. Pure: the same image, liveness and time give the same commands.</summary>
 public static class ControllerPolicy
 {
     /// <summary>
-    /// Bytes of a command that are aimed at: a few thousand partitions. More changes go into further commands, each of which stands by itself.
+    /// The target size of a command, enough for a few thousand partitions. Further changes go into additional, independent commands.
     /// </summary>
     public const int MaxCommandBytes = 128 << 10;
 
-    private const int ChangeBytes = 48; // with three replicas, in an assignment too; more replicas make it less exact, not wrong
+    private const int ChangeBytes = 48; // An estimate for three replicas, including an assignment. It need not be exact for more.
 
-    /// <summary>What is to be changed of brokers, in order of node ids.</summary>
+    /// <summary>Returns the required broker state changes, sorted by node id.</summary>
     public static IEnumerable<AlterBrokerCommand> Brokers(MetadataImage image, BrokerLiveness liveness, NodeId self, TimeSpan now)
     {
         foreach (BrokerImage broker in image.Brokers)
@@ -60,8 +60,10 @@ public static class ControllerPolicy
         return changes;
     }
 
-    /// <summary>Leaderships to give back to the preferred replicas, in order.</summary>
-    /// <param name="maxChanges">Every one interrupts its partition for a moment; the rest comes with the next round.</param>
+    /// <summary>Returns the changes that move leadership back to preferred replicas, in partition order.</summary>
+    /// <param name="maxChanges">
+    /// The limit per round, because each change briefly interrupts its partition. The rest follow in the next round.
+    /// </param>
     public static List<PartitionChange> PreferredLeaders(ClusterView view, int maxChanges)
     {
         List<PartitionChange> changes = [];
@@ -80,7 +82,7 @@ public static class ControllerPolicy
         return changes;
     }
 
-    /// <summary>As many commands as the bound on one needs. The changes are in order.</summary>
+    /// <summary>Splits sorted changes into commands that fit the size limit.</summary>
     public static IEnumerable<AlterPartitionsCommand> Batches(IReadOnlyList<PartitionChange> changes)
     {
         int perCommand = Math.Min(MaxCommandBytes / ChangeBytes, AlterPartitionsCommand.MaxChanges);
@@ -91,7 +93,8 @@ public static class ControllerPolicy
     }
 
     /// <summary>
-    /// A broker that asked to stop may do so: nothing it leads can be led by another. What it still leads goes offline with it, and would whatever it did.
+    /// Returns true if a stopping broker may shut down, because none of its remaining leaderships can move. Those partitions unavoidably go
+    /// offline.
     /// </summary>
     public static bool MayStop(BrokerImage broker, ClusterView view) => broker.IsStopping && view.Image.TopicsOn(broker.Node).All(topic =>
         topic.Partitions.All(partition => partition.Leader != broker.Node || PartitionPolicy.Next(topic, partition, view) is null));

@@ -5,18 +5,18 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Metadata.Policy;
 
 /// <summary>
-/// What the controller does about one partition, whatever happened: one function of the view, so that a broker's death, a controlled stop, a drained
-/// node, a return and the end of a reassignment need no code of their own, and a change that lost its race is simply found again.
+/// Computes the controller's next change for a partition from the cluster view alone. Broker failures, controlled shutdowns, drains,
+/// restarts and finished reassignments therefore need no separate code, and a change that loses a race is simply recomputed.
 /// </summary>
 public static class PartitionPolicy
 {
-    /// <summary>The change that is due, or null. Deciding again after it took effect gives null.</summary>
+    /// <summary>Returns the required change, or null. Returns null once that change has been applied.</summary>
     public static PartitionChange? Next(TopicImage topic, PartitionImage partition, ClusterView view) =>
         view.IsAtRest(partition) ? null : Repair(topic, partition, view) ?? ReassignmentPolicy.Complete(topic, partition, view);
 
     /// <summary>
-    /// Takes those who are gone out of the ISR and gives the partition a leader. The ISR never becomes empty: when all of it is gone it stays as it is,
-    /// and whoever of it returns first may lead. A leader that stops or is drained hands over to another of the ISR, if there is one (L1).
+    /// Removes failed brokers from the ISR and elects a leader. If the whole ISR has failed, it is left unchanged, and the first member to
+    /// return may lead. A stopping or draining leader hands over to another ISR member, if there is one (L1).
     /// </summary>
     private static PartitionChange? Repair(TopicImage topic, PartitionImage partition, ClusterView view)
     {
@@ -63,8 +63,11 @@ public static class PartitionPolicy
         return isDue ? Lead(topic, partition, preferred) : null;
     }
 
-    /// <summary>An operator names the leader. Codes: InvalidArgument (no replica), PreconditionFailed (not there, or not in sync and not forced).</summary>
-    /// <param name="isForced">Also a replica that may lack acknowledged records.</param>
+    /// <summary>
+    /// Transfers leadership to the replica that an operator chose. Errors: <c>InvalidArgument</c> (not a replica),
+    /// <c>PreconditionFailed</c> (unavailable, or out of sync and not forced).
+    /// </summary>
+    /// <param name="isForced">Allows a replica that may lack acknowledged records.</param>
     public static Result<PartitionChange> Transfer(TopicImage topic, PartitionImage partition, NodeId to, bool isForced, ClusterView view)
     {
         if (!partition.Replicas.Contains(to))
@@ -91,8 +94,8 @@ public static class PartitionPolicy
     }
 
     /// <summary>
-    /// A node reports that its own log of the partition failed: it leaves the ISR and the leadership if somebody else holds every committed record.
-    /// Null when nobody does, or when it is out already.
+    /// Removes a replica that reported a log failure from the ISR and from leadership. Returns null if no other replica has every committed
+    /// record, or if the replica is already out of the ISR.
     /// </summary>
     public static PartitionChange? WithoutFailed(TopicImage topic, PartitionImage partition, NodeId failed, ClusterView view)
     {
@@ -113,7 +116,7 @@ public static class PartitionPolicy
         };
     }
 
-    /// <summary>L1, first choice: in the order of preference, those that stay before those that a reassignment removes.</summary>
+    /// <summary>L1, first choice: an ISR member, in order of preference. Replicas that a reassignment is removing come last.</summary>
     internal static NodeId? ElectInSync(PartitionImage partition, NodeList inSync, ClusterView view, bool mayDrain)
     {
         NodeId? draining = null;
@@ -135,7 +138,7 @@ public static class PartitionPolicy
         return mayDrain ? draining : null;
     }
 
-    /// <summary>L1, second choice: out of the ISR, but nothing was committed since.</summary>
+    /// <summary>L1, second choice: an ELR member. Nothing has been committed since it left the ISR.</summary>
     private static NodeId? ElectEligible(PartitionImage partition, ClusterView view)
     {
         NodeList eligible = partition.EligibleLeaders.Where(view.MayLead);
@@ -143,8 +146,8 @@ public static class PartitionPolicy
     }
 
     /// <summary>
-    /// L1, last choice: who led last. Any replica only when that is not known (its disk was replaced): the longest log is likelier with the last leader
-    /// than with whoever happens to be there.
+    /// L1, last choice: the last known leader, which most likely has the longest log. Another replica is chosen only if the last leader is
+    /// unknown because its disk was replaced.
     /// </summary>
     private static NodeId? ElectUnclean(PartitionImage partition, ClusterView view)
     {
@@ -158,7 +161,7 @@ public static class PartitionPolicy
         return before is not null || there.Count == 0 ? null : there[0];
     }
 
-    /// <summary>Who is about to stop would hold the high watermark back; it leaves once it does not lead, unless it is the last that is there.</summary>
+    /// <summary>Removes stopping followers from the ISR, because they would stall the high watermark. Never empties the ISR.</summary>
     private static NodeList WithoutStopping(NodeList inSync, NodeId? leader, ClusterView view)
     {
         NodeList staying = inSync.Where(node => node == leader || !view.IsStopping(node));

@@ -5,13 +5,13 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Metadata.Policy;
 
 /// <summary>
-/// Which key ranges are cut to make room for more partitions: always the widest, in two halves, the upper half goes to the new partition. Keys of
-/// the lower half do not move; every hash stays in exactly one range (Z1).
+/// Chooses the key ranges to split when partitions are added. The widest range is halved, and the upper half goes to the new partition.
+/// Keys in the lower half do not move, and every hash stays in exactly one range (Z1).
 /// </summary>
 public static class PartitionSplits
 {
-    /// <summary>The ranges of the new partitions by index, and what the cut ones keep.</summary>
-    /// <param name="added">1 or more, with the topic's at most 10000.</param>
+    /// <summary>Returns the ranges of the new partitions by index, and the remaining ranges of the split ones.</summary>
+    /// <param name="added">The number of partitions to add: at least 1, up to a topic total of 10000.</param>
     public static (IReadOnlyList<HashRange> Added, IReadOnlyList<NarrowedRange> Narrowed) Split(IReadOnlyList<PartitionImage> partitions, int added)
     {
         List<HashRange> ranges = [.. partitions.Select(partition => partition.Keys)];
@@ -45,6 +45,6 @@ public static class PartitionSplits
         return (ranges[partitions.Count..], narrowed);
     }
 
-    /// <summary>The widest first, of equal ones the lower index.</summary>
+    /// <summary>The sort key: widest range first, then lowest index.</summary>
     private static (uint, int) Order(HashRange range, int index) => (uint.MaxValue - (range.Last - range.First), index);
 }

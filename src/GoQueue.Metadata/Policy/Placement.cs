@@ -5,14 +5,14 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Metadata.Policy;
 
 /// <summary>
-/// Where the replicas of new partitions go: each on nodes of its own, on as many racks as there are, and evenly, within the topic first and within the
-/// cluster next. Deterministic: the seed only breaks ties, so that small topics do not all begin on the same node.
+/// Places the replicas of new partitions on distinct nodes and on as many racks as possible. Balances within the topic first, then across
+/// the cluster. Deterministic: the seed only breaks ties, so that small topics do not all start on the same node.
 /// </summary>
 public static class Placement
 {
     /// <summary>
-    /// One partition for each place asked for, with equal key ranges to be given by the caller. Brokers that are fenced are used only when there are not
-    /// enough others, never lead, and begin outside the ISR. Codes: InvalidReplicationFactor, MetadataUnavailable (no broker may lead now).
+    /// Places one partition for each key range. Fenced brokers are used only if there are too few others; they never lead and start outside
+    /// the ISR. Errors: <c>InvalidReplicationFactor</c>, <c>MetadataUnavailable</c> (no broker can lead).
     /// </summary>
     /// <param name="seed">Any number that differs from topic to topic, such as bits of the topic's id.</param>
     public static Result<IReadOnlyList<PartitionImage>> Place(MetadataImage image, int firstIndex, IReadOnlyList<HashRange> ranges, int replicationFactor, int seed)
@@ -50,7 +50,7 @@ public static class Placement
         return partitions;
     }
 
-    /// <summary>Equal parts of the whole hash space.</summary>
+    /// <summary>Divides the hash space into equal ranges.</summary>
     public static IReadOnlyList<HashRange> EqualRanges(int count)
     {
         HashRange[] ranges = new HashRange[count];
@@ -62,12 +62,12 @@ public static class Placement
         return ranges;
     }
 
-    /// <summary>Chooses one partition after the other; what it gave out counts for the next.</summary>
+    /// <summary>Places partitions one at a time, counting earlier placements as load.</summary>
     private sealed class Placer
     {
         private readonly BrokerLoads cluster;
         private readonly BrokerLoads topic;
-        private readonly int[] turn; // the tie-break: places in an order that differs from topic to topic
+        private readonly int[] turn; // The tie-breaker: a broker order that differs per topic.
         private readonly List<NodeId> chosen = [];
         private readonly List<string?> racks = [];
 
@@ -115,8 +115,8 @@ public static class Placement
         }
 
         /// <summary>
-        /// Smaller is better: not fenced; then, for a leader, few led here and elsewhere; for the others a rack that the partition is not on; then few
-        /// replicas here and elsewhere.
+        /// Ranks a broker; lower is better. Prefers unfenced brokers. It then prefers few leaderships for a leader, or an unused rack for a
+        /// follower, and then few replicas. Counts within the topic outrank cluster-wide counts.
         /// </summary>
         private (int, int, int, int, int, int) Cost(int place)
         {

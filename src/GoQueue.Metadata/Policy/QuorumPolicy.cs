@@ -5,17 +5,19 @@ using GoQueue.Metadata.Quorum;
 namespace GoQueue.Metadata.Policy;
 
 /// <summary>
-/// Who votes. Up to five, and an odd number, because the even one more makes every decision dearer and saves nothing. One step at a time; the quorum itself
-/// allows no more.
+/// Chooses the voters: an odd number, up to five. An even number makes commits more expensive without tolerating more failures. Makes one
+/// change at a time, as the quorum requires.
 /// </summary>
 public static class QuorumPolicy
 {
-    /// <summary>Most voters: survives two nodes that are gone. More would slow every decision.</summary>
+    /// <summary>The maximum number of voters, which tolerates two failures. More would slow every commit.</summary>
     public const int MaxVoters = 5;
 
-    /// <summary>What to do next, or null.</summary>
-    /// <param name="returned">Nodes whose peer port proved another incarnation than the member has, and which: their old disk is gone.</param>
-    /// <param name="deadAfter">Without contact for so long, a member of an old incarnation is given up.</param>
+    /// <summary>Returns the next membership change, or null.</summary>
+    /// <param name="returned">
+    /// The incarnations verified by peer handshakes. A value that differs from the member's means that its old disk is gone.
+    /// </param>
+    /// <param name="deadAfter">The time without contact after which a member with an old incarnation is replaced.</param>
     public static QuorumStep? Next(QuorumStatus status, ClusterView view, IReadOnlyDictionary<NodeId, Guid> returned, TimeSpan deadAfter)
     {
         foreach (QuorumMemberStatus member in status.Members)
@@ -34,7 +36,7 @@ public static class QuorumPolicy
         return voters < wanted && ready.Count > 0 ? new QuorumStep.Promote(ready[0].Member) : null;
     }
 
-    /// <summary>A learner that has caught up and whose broker is here with the same disk, and is meant to stay.</summary>
+    /// <summary>Returns true for a caught-up learner whose broker is alive, has the same incarnation and is not leaving.</summary>
     private static bool IsReady(QuorumMemberStatus member, ClusterView view) =>
         member is { Role: QuorumRole.Learner, IsCaughtUp: true }
         && view.Image.TryGetBroker(member.Member.Node, out BrokerImage? broker)
@@ -43,7 +45,7 @@ public static class QuorumPolicy
         && !view.IsGone(broker.Node);
 }
 
-/// <summary>One change of who belongs to the quorum. A closed set.</summary>
+/// <summary>One change to quorum membership; a closed hierarchy.</summary>
 public abstract record QuorumStep
 {
     private QuorumStep()
@@ -52,6 +54,6 @@ public abstract record QuorumStep
 
     public sealed record Promote(QuorumMember Member) : QuorumStep;
 
-    /// <summary>The old is taken out, then the new comes in as a learner.</summary>
+    /// <summary>Removes the old incarnation, then adds the new one as a learner.</summary>
     public sealed record Replace(QuorumMember Old, QuorumMember New) : QuorumStep;
 }

@@ -5,9 +5,9 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Metadata.Policy;
 
 /// <summary>
-/// Works out which replicas to move. First every partition gets as many replicas as its topic wants, on brokers that take them (not drained, not
-/// stopping); then, unless it is only about one node, replicas go from full brokers to empty ones as long as that evens them out, and the preferred
-/// leaders are spread. Moves as little as that takes, prefers racks that the partition is not on, and is the same for the same image.
+/// Plans replica moves. It first gives every partition its topic's replication factor, on brokers that are not draining or stopping. Unless
+/// the plan only drains one node, it then balances replica counts and preferred leaders. The plan minimizes moves, prefers racks that a
+/// partition does not use yet, and is deterministic.
 /// </summary>
 public sealed class ReassignmentPlan
 {
@@ -28,7 +28,9 @@ public sealed class ReassignmentPlan
         }
     }
 
-    /// <summary>Evens out the whole cluster, or these topics: what to do after a node was added. Codes: InvalidReplicationFactor.</summary>
+    /// <summary>
+    /// Balances the whole cluster or the given topics, typically after a node was added. May fail with <c>InvalidReplicationFactor</c>.
+    /// </summary>
     /// <param name="topics">Null for all.</param>
     public static Result<IReadOnlyList<ReplicaMove>> Balance(MetadataImage image, IReadOnlyCollection<string>? topics = null)
     {
@@ -46,7 +48,9 @@ public sealed class ReassignmentPlan
         return plan.Moves();
     }
 
-    /// <summary>Empties one node, touching nothing else. Codes: InvalidReplicationFactor when the others are too few.</summary>
+    /// <summary>
+    /// Moves all replicas off one node and changes nothing else. Fails with <c>InvalidReplicationFactor</c> if too few other nodes exist.
+    /// </summary>
     public static Result<IReadOnlyList<ReplicaMove>> Drain(MetadataImage image, NodeId node)
     {
         ReassignmentPlan plan = new(image);
@@ -79,7 +83,7 @@ public sealed class ReassignmentPlan
                 kept = kept.Without(MostLoaded(kept));
             }
 
-            // A new replica takes the place of one that goes, so that the preferred leader stays where it can.
+            // Add replacements for removed replicas, keeping the preferred leader where possible.
             while (kept.Count < count)
             {
                 if (LeastLoaded(kept, without) is not { } node)
@@ -100,7 +104,7 @@ public sealed class ReassignmentPlan
         return null;
     }
 
-    /// <summary>The last of the most loaded, so that the preferred leader is the last to go.</summary>
+    /// <summary>Returns the most loaded node. Ties choose the last one, so that the preferred leader is removed last.</summary>
     private NodeId MostLoaded(NodeList nodes)
     {
         NodeId most = nodes[^1];
@@ -134,7 +138,7 @@ public sealed class ReassignmentPlan
         return best;
     }
 
-    /// <summary>Replicas that stand on the rack of this node already.</summary>
+    /// <summary>Counts the other replicas on this node's rack.</summary>
     private int Crowding(NodeList replicas, NodeId node) =>
         racks[node] is { } rack ? replicas.Count(other => other != node && racks.GetValueOrDefault(other) == rack) : 0;
 

@@ -5,17 +5,17 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Metadata.Policy;
 
 /// <summary>
-/// The steps of exchanging replicas: the new ones are added beside the old, catch up and join the ISR, then the old ones go in one change with the
-/// leadership they may have. Whoever dies meanwhile is handled as always.
+/// The steps of a reassignment. New replicas are added, catch up and join the ISR. One change then removes the old replicas and moves
+/// leadership if necessary. Broker failures during a reassignment are handled as usual.
 /// </summary>
 public static class ReassignmentPolicy
 {
     /// <summary>
-    /// Begins, or turns one that is under way to another target. Codes: InvalidReplicationFactor (fewer than must be in sync, or too many at once),
-    /// UnknownNode, PreconditionFailed (nobody in sync would be left).
+    /// Starts a reassignment or changes the target of a running one. Errors: <c>InvalidReplicationFactor</c> (below the minimum ISR size,
+    /// or too many replicas), <c>UnknownNode</c>, <c>PreconditionFailed</c> (no in-sync replica would remain).
     /// </summary>
-    /// <param name="target">In order of preference.</param>
-    /// <returns>Null when the partition is there already.</returns>
+    /// <param name="target">The target replicas in order of preference.</param>
+    /// <returns>Null if the partition already has this assignment.</returns>
     public static Result<PartitionChange?> Start(TopicImage topic, PartitionImage partition, NodeList target, ClusterView view)
     {
         foreach (NodeId node in target)
@@ -45,8 +45,8 @@ public static class ReassignmentPolicy
             : Change(topic, partition, assignment, view);
     }
 
-    /// <summary>Goes back to the replicas before. Codes: PreconditionFailed (nobody in sync would be left).</summary>
-    /// <returns>Null when nothing is under way.</returns>
+    /// <summary>Reverts to the original replicas. Fails with <c>PreconditionFailed</c> if no in-sync replica would remain.</summary>
+    /// <returns>Null if no reassignment is in progress.</returns>
     public static Result<PartitionChange?> Cancel(TopicImage topic, PartitionImage partition, ClusterView view)
     {
         if (!partition.IsReassigning)
@@ -61,7 +61,10 @@ public static class ReassignmentPolicy
             : Change(topic, partition, new ReplicaAssignment(original, NodeList.Empty, NodeList.Empty), view);
     }
 
-    /// <summary>The last step, once every replica of the target is in sync and one of them may lead; else null.</summary>
+    /// <summary>
+    /// Returns the final change once all added replicas are in sync, the target meets the minimum ISR size and one of its replicas may
+    /// lead. Otherwise returns null.
+    /// </summary>
     internal static PartitionChange? Complete(TopicImage topic, PartitionImage partition, ClusterView view)
     {
         if (!partition.IsReassigning || partition.Leader is null || !partition.Adding.All(partition.InSync.Contains))
@@ -77,7 +80,7 @@ public static class ReassignmentPolicy
             : null;
     }
 
-    /// <summary>The replicas change; ISR and leader are those of before as far as they are among them.</summary>
+    /// <summary>Changes the replica assignment, keeping the leader and ISR members that are still replicas.</summary>
     private static Result<PartitionChange?> Change(TopicImage topic, PartitionImage partition, ReplicaAssignment assignment, ClusterView view)
     {
         NodeList inSync = assignment.Replicas.Where(partition.InSync.Contains);

@@ -1,11 +1,14 @@
 namespace GoQueue.Metadata.Quorum;
 
-/// <summary>Which Raft carries the metadata quorum. Fixed when a cluster forms; all its nodes have the same. Numbers are part of the genesis.</summary>
+/// <summary>
+/// The Raft implementation of the metadata quorum. It is set when the cluster forms and is the same on all nodes. The numbers are stored in
+/// the genesis.
+/// </summary>
 public enum MetadataEngine : byte
 {
-    /// <summary>GoQueue's own.</summary>
+    /// <summary>GoQueue's built-in Raft.</summary>
     Builtin = 0,
 
-    /// <summary>That of DotNext.Net.Cluster, over GoQueue's log.</summary>
+    /// <summary>The Raft of DotNext.Net.Cluster, running on GoQueue's log.</summary>
     DotNext = 1,
 }

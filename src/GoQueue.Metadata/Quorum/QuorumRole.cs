@@ -1,11 +1,11 @@
 namespace GoQueue.Metadata.Quorum;
 
-/// <summary>What a member does in the quorum.</summary>
+/// <summary>A member's role in the quorum.</summary>
 public enum QuorumRole : byte
 {
-    /// <summary>Receives the log, never votes and never counts.</summary>
+    /// <summary>Receives the log, but does not vote or count towards a majority.</summary>
     Learner = 0,
 
-    /// <summary>Votes, and counts for what is decided.</summary>
+    /// <summary>Votes and counts towards a majority.</summary>
     Voter = 1,
 }

@@ -2,31 +2,32 @@ using GoQueue.Core;
 
 namespace GoQueue.Metadata.Quorum;
 
-/// <summary>What this node knows of the quorum at one moment. Immutable.</summary>
+/// <summary>A snapshot of this node's view of the quorum. Immutable.</summary>
 public sealed record QuorumStatus
 {
-    /// <summary>Rises with every change that <see cref="IMetadataQuorum.WaitForStatusChangeAsync"/> tells of.</summary>
+    /// <summary>Incremented by every change that <see cref="IMetadataQuorum.WaitForStatusChangeAsync"/> reports.</summary>
     public required long Sequence { get; init; }
 
-    /// <summary>Null while none is known.</summary>
+    /// <summary>The current leader; null if unknown.</summary>
     public required NodeId? Leader { get; init; }
 
     /// <summary>
-    /// This node leads, has applied everything decided before its term, and its lease held when the status was taken: no other node led at that moment.
+    /// True if this node is the leader, has applied everything committed before its term, and held its lease when the status was read. No
+    /// other node led at that moment.
     /// </summary>
     public required bool IsLeader { get; init; }
 
     public required long Term { get; init; }
 
-    /// <summary>Entries up to it are decided. The first entry has index 1; an entry's index is the image version it makes.</summary>
+    /// <summary>The highest committed index. Indexes start at 1 and equal the image version that the entry produces.</summary>
     public required long CommitIndex { get; init; }
 
-    /// <summary>Entries up to it show in the image.</summary>
+    /// <summary>The highest index reflected in the image.</summary>
     public required long AppliedIndex { get; init; }
 
-    /// <summary>Which Raft carries the quorum.</summary>
+    /// <summary>The quorum's Raft implementation.</summary>
     public MetadataEngine Engine { get; init; }
 
-    /// <summary>By node id.</summary>
+    /// <summary>The members, sorted by node id.</summary>
     public required IReadOnlyList<QuorumMemberStatus> Members { get; init; }
 }

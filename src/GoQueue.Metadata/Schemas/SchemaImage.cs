@@ -13,10 +13,10 @@ public sealed record SchemaImage
     /// <summary>Longest name of a reference.</summary>
     public const int MaxReferenceLength = 1000;
 
-    /// <summary>1 or more; never given to another schema.</summary>
+    /// <summary>The schema id: at least 1, and never reused.</summary>
     public required int Id { get; init; }
 
-    /// <summary>Of type, meaning and references: the same for the same schema on every node. The parser makes it.</summary>
+    /// <summary>A hash of the schema's type, meaning and references, computed by the parser. It is the same on every node.</summary>
     public required Guid Fingerprint { get; init; }
 
     public required SchemaType Type { get; init; }
@@ -25,7 +25,7 @@ public sealed record SchemaImage
 
     public required IReadOnlyList<SchemaReference> References { get; init; }
 
-    /// <summary>Null when such a schema can be.</summary>
+    /// <summary>Returns null if the fields form a valid schema entry, or else the reason.</summary>
     internal static string? WhyNot(Guid fingerprint, SchemaType type, string text, IReadOnlyList<SchemaReference> references) =>
         fingerprint == Guid.Empty || !Enum.IsDefined(type) ? "its type or fingerprint is invalid"
         : text.Length is 0 or > MaxTextLength || !SubjectName.IsText(text) ? $"it has {text.Length} characters; use 1 to {MaxTextLength}, in valid Unicode"

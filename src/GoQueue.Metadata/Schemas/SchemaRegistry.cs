@@ -8,15 +8,15 @@ namespace GoQueue.Metadata.Schemas;
 /// <summary>The subjects and schemas of an image: persistent trees by name, by id and by fingerprint. Immutable.</summary>
 public sealed class SchemaRegistry
 {
-    /// <summary>Every node holds all of them in memory and in each snapshot.</summary>
+    /// <summary>The maximum number of subjects. Every node holds all of them in memory and in each snapshot.</summary>
     public const int MaxSubjects = 50_000;
 
-    /// <summary>Of one subject, deleted ones included.</summary>
+    /// <summary>The maximum number of versions per subject, including soft-deleted ones.</summary>
     public const int MaxVersions = 10_000;
 
     public const int MaxSchemas = 100_000;
 
-    /// <summary>Of all schemas together, in UTF-16 units.</summary>
+    /// <summary>The maximum total length of all schemas, in UTF-16 code units.</summary>
     public const long MaxTextLength = 64 << 20;
 
     public static readonly SchemaRegistry Empty = new();
@@ -38,17 +38,17 @@ public sealed class SchemaRegistry
         Mode = from.Mode;
     }
 
-    /// <summary>In ordinal order, also those whose versions are all deleted.</summary>
+    /// <summary>All subjects in ordinal order, including those whose versions are all soft-deleted.</summary>
     public IEnumerable<SubjectImage> All => Subjects.Values;
 
-    /// <summary>In the order of their ids.</summary>
+    /// <summary>All schemas, sorted by id.</summary>
     public IEnumerable<SchemaImage> Schemas => ById.Values;
 
     public int SubjectCount => Subjects.Count;
 
     public int SchemaCount => ById.Count;
 
-    /// <summary>Of all schemas together.</summary>
+    /// <summary>The total length of all schemas.</summary>
     public long TextLength { get; private init; }
 
     /// <summary>The id of the next new schema.</summary>
@@ -57,10 +57,10 @@ public sealed class SchemaRegistry
     /// <summary>An import has used one of the highest ids, so new ids are no longer sequential.</summary>
     public bool IsIdCounterExhausted => NextId == int.MaxValue;
 
-    /// <summary>Of subjects without one of their own.</summary>
+    /// <summary>The default compatibility level for subjects.</summary>
     public CompatibilityLevel Compatibility { get; internal init; } = CompatibilityLevel.Backward;
 
-    /// <summary>Of subjects without one of their own.</summary>
+    /// <summary>The default mode for subjects.</summary>
     public SchemaMode Mode { get; internal init; } = SchemaMode.ReadWrite;
 
     private ImmutableSortedDictionary<string, SubjectImage> Subjects { get; init; } = ImmutableSortedDictionary.Create<string, SubjectImage>(StringComparer.Ordinal);
@@ -69,7 +69,7 @@ public sealed class SchemaRegistry
 
     private ImmutableSortedDictionary<Guid, int> Ids { get; init; } = ImmutableSortedDictionary<Guid, int>.Empty;
 
-    /// <summary>Case counts.</summary>
+    /// <summary>Finds a subject by its case-sensitive name.</summary>
     public bool TryGetSubject(string name, [MaybeNullWhen(false)] out SubjectImage subject) => Subjects.TryGetValue(name, out subject);
 
     public bool TryGetSchema(int id, [MaybeNullWhen(false)] out SchemaImage schema) => ById.TryGetValue(id, out schema);
@@ -99,11 +99,11 @@ public sealed class SchemaRegistry
 
     public SchemaMode ModeOf(SubjectImage? subject) => Mode == SchemaMode.ReadOnlyOverride ? Mode : subject?.Mode ?? Mode;
 
-    /// <summary>Where a schema is a version, in the order of the subjects' names.</summary>
+    /// <summary>Returns the subject versions that use a schema, sorted by subject name.</summary>
     public IEnumerable<(SubjectImage Subject, SubjectVersion Version)> VersionsOf(int schemaId) =>
         Subjects.Values.SelectMany(subject => subject.Versions.Where(version => version.SchemaId == schemaId).Select(version => (subject, version)));
 
-    /// <summary>The schemas that build on one version of a subject, in the order of their ids.</summary>
+    /// <summary>Returns the schemas that reference a subject version, sorted by id.</summary>
     /// <param name="version">0 for any.</param>
     public IEnumerable<SchemaImage> ReferencesTo(string subject, int version) =>
         ById.Values.Where(schema => schema.References.Any(reference => reference.Subject == subject && (version == 0 || reference.Version == version)));
@@ -123,7 +123,7 @@ public sealed class SchemaRegistry
         TextLength = TextLength - schema.Text.Length,
     };
 
-    /// <summary>Adds it or puts it in its place; takes it away when nothing of it is left.</summary>
+    /// <summary>Adds or replaces a subject, or removes it if it has no versions or settings.</summary>
     internal SchemaRegistry With(SubjectImage subject) => new(this)
     {
         Subjects = subject.IsNeeded ? Subjects.SetItem(subject.Name, subject) : Subjects.Remove(subject.Name),

@@ -3,10 +3,13 @@ using GoQueue.Metadata.Commands;
 
 namespace GoQueue.Metadata.Schemas;
 
-/// <summary>Makes every next state of the registry. Pure.</summary>
+/// <summary>The pure state transitions of the schema registry.</summary>
 internal static class SchemaRules
 {
-    /// <summary>The registry with the schema as a version of the subject, and which one. The same schema again is the version that it is already.</summary>
+    /// <summary>
+    /// Registers a schema under a subject and returns the new registry and the version. An already registered schema returns its existing
+    /// version.
+    /// </summary>
     public static Result<(SchemaRegistry After, SubjectVersion Version)> Register(SchemaRegistry before, RegisterSchemaCommand command, long revision)
     {
         before.TryGetSubject(command.Subject, out SubjectImage? subject);
@@ -46,7 +49,7 @@ internal static class SchemaRules
         return (after.With(subject with { Versions = versions, Revision = revision }), made);
     }
 
-    /// <summary>The registry without them, and which versions they were.</summary>
+    /// <summary>Deletes versions and returns the new registry and the deleted version numbers.</summary>
     public static Result<(SchemaRegistry After, IReadOnlyList<int> Versions)> Delete(SchemaRegistry before, DeleteSchemasCommand command, long revision)
     {
         if (!before.TryGetSubject(command.Subject, out SubjectImage? subject) || subject.Versions.Count == 0)
@@ -174,12 +177,14 @@ internal static class SchemaRules
         return isFull ? TooMany() : null;
     }
 
-    /// <summary>A schema builds on them: one that writers are offered, or any when they are to go for good.</summary>
+    /// <summary>
+    /// Returns a schema that references the versions being deleted, or null. Soft-deleted referrers count only for a permanent deletion.
+    /// </summary>
     private static SchemaImage? StillNeeded(SchemaRegistry before, DeleteSchemasCommand command) =>
         before.ReferencesTo(command.Subject, command.Version).FirstOrDefault(user => before.VersionsOf(user.Id)
             .Any(place => (command.IsPermanent || !place.Version.IsDeleted) && (command.Version > 0 || place.Subject.Name != command.Subject)));
 
-    /// <summary>A subject that is deleted as a whole takes its settings with it.</summary>
+    /// <summary>Soft-deletes versions. Deleting a whole subject also clears its settings.</summary>
     private static (SchemaRegistry After, IReadOnlyList<int> Versions) Hide(SchemaRegistry before, SubjectImage subject, SubjectVersion[] meant, bool isWhole, long revision)
     {
         int[] hidden = [.. meant.Where(static version => !version.IsDeleted).Select(static version => version.Version)];
@@ -188,7 +193,7 @@ internal static class SchemaRules
         return (before.With(isWhole ? after with { Compatibility = null, Mode = null } : after), hidden);
     }
 
-    /// <summary>Schemas that nobody has as a version any more go with them.</summary>
+    /// <summary>Permanently deletes versions, and any schemas that no remaining version uses.</summary>
     private static (SchemaRegistry After, IReadOnlyList<int> Versions) Remove(SchemaRegistry before, SubjectImage subject, SubjectVersion[] meant, long revision)
     {
         SchemaRegistry after = before.With(subject with { Versions = [.. subject.Versions.Except(meant)], Revision = revision });

@@ -1,6 +1,6 @@
 namespace GoQueue.Metadata.Schemas;
 
-/// <summary>Which setting of a subject, or of all, is changed. Numbers stand in the metadata log.</summary>
+/// <summary>A setting of a subject or of the whole registry. The numbers are stored in the metadata log.</summary>
 public enum SchemaSetting
 {
     Compatibility = 1,

@@ -2,18 +2,18 @@ using GoQueue.Core;
 
 namespace GoQueue.Metadata.Schemas;
 
-/// <summary>The versions that one thing's format has had, such as the values of a topic.</summary>
+/// <summary>A subject: the schema versions of one kind of data, such as the values of a topic.</summary>
 public sealed record SubjectImage
 {
     public required string Name { get; init; }
 
-    /// <summary>Rising, deleted ones too. Empty while only settings are known.</summary>
+    /// <summary>The versions in ascending order, including soft-deleted ones. Empty if the subject has only settings.</summary>
     public IReadOnlyList<SubjectVersion> Versions { get; init; } = [];
 
-    /// <summary>Null: that of the registry.</summary>
+    /// <summary>The compatibility level; null to use the registry's.</summary>
     public CompatibilityLevel? Compatibility { get; init; }
 
-    /// <summary>Null: that of the registry.</summary>
+    /// <summary>The mode; null to use the registry's.</summary>
     public SchemaMode? Mode { get; init; }
 
     /// <summary>One more than the log position of its last change; 0 before the first.</summary>
@@ -23,10 +23,10 @@ public sealed record SubjectImage
 
     public bool IsLive => Live.Any();
 
-    /// <summary>Whether anything of it would be missed.</summary>
+    /// <summary>True if the subject has any versions or settings.</summary>
     internal bool IsNeeded => Versions.Count > 0 || Compatibility is not null || Mode is not null;
 
-    /// <summary>A version, deleted or not; null when there never was one, or it is gone for good.</summary>
+    /// <summary>Finds a live or soft-deleted version. Returns null if it never existed or was permanently deleted.</summary>
     public SubjectVersion? Find(int version)
     {
         foreach (SubjectVersion known in Versions)

@@ -2,15 +2,15 @@ using GoQueue.Core;
 
 namespace GoQueue.Metadata.Schemas;
 
-/// <summary>Subjects are named by any text; case counts, and a slash is a character like others.</summary>
+/// <summary>Validates subject names, which are arbitrary case-sensitive text. A slash is an ordinary character.</summary>
 public static class SubjectName
 {
     public const int MaxLength = 400;
 
-    /// <summary>What the names of contexts begin with in other registries.</summary>
+    /// <summary>The prefix of context names in other schema registries.</summary>
     private const string ContextMark = ":.";
 
-    /// <summary>Null for a name that a subject can have.</summary>
+    /// <summary>Returns null if the name is valid, or else the error.</summary>
     public static Error? Validate(string name) =>
         name.Length is 0 or > MaxLength ? new Error(ErrorCode.InvalidSubject,
             $"a subject name must have 1 to {MaxLength} characters, not {name.Length}")
@@ -21,7 +21,7 @@ public static class SubjectName
             + "colons")
         : null;
 
-    /// <summary>Whether it survives UTF-8: it has no half of a surrogate pair.</summary>
+    /// <summary>Returns true if the text has no unpaired surrogate and therefore round-trips through UTF-8.</summary>
     internal static bool IsText(string text)
     {
         for (int i = 0; i < text.Length; i++)

@@ -4,10 +4,13 @@ using GoQueue.Core;
 
 namespace GoQueue.Metadata.Settings;
 
-/// <summary>Settings that the cluster keeps: first those of all nodes, then by node, each by key, in ordinal order. Immutable.</summary>
+/// <summary>
+/// The settings stored in the cluster. Cluster-wide settings come first, then per-node settings, in ordinal order of node and key.
+/// Immutable.
+/// </summary>
 public sealed class SettingRegistry : IReadOnlyCollection<StoredSetting>
 {
-    /// <summary>Of the cluster and of all nodes together.</summary>
+    /// <summary>The maximum total number of cluster-wide and per-node settings.</summary>
     public const int MaxSettings = 100_000;
 
     internal static readonly SettingRegistry Empty = new(ImmutableSortedDictionary.Create<Place, string>(Comparer<Place>.Create(Compare)));
@@ -23,7 +26,7 @@ public sealed class SettingRegistry : IReadOnlyCollection<StoredSetting>
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    /// <param name="value">Null takes it away.</param>
+    /// <param name="value">The new value, or null to remove the setting.</param>
     internal SettingRegistry With(NodeId? node, string key, string? value)
     {
         Place place = new(node?.Value ?? string.Empty, key);

@@ -2,7 +2,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Metadata.Settings;
 
-/// <summary>A setting that the cluster keeps for its nodes, as text. What keys and values mean is known to the programs that read them.</summary>
-/// <param name="Node">Whose it is; null for all nodes.</param>
-/// <param name="Key">As in configuration files.</param>
+/// <summary>A node setting stored in the cluster as text. Its readers interpret the key and value.</summary>
+/// <param name="Node">The node that the setting applies to; null for all nodes.</param>
+/// <param name="Key">The key, as written in configuration files.</param>
 public readonly record struct StoredSetting(NodeId? Node, string Key, string Value);

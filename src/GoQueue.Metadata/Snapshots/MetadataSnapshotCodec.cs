@@ -117,7 +117,10 @@ internal static class MetadataSnapshotCodec
         _ => Version,
     };
 
-    /// <summary>Whether it has to be version 6: it is known who made something, or users or clients have limits that only tenants had.</summary>
+    /// <summary>
+    /// Returns true if the image needs version 6: it records a creator, or a user or client has a limit that previously existed only for
+    /// tenants.
+    /// </summary>
     private static bool HaveCreators(MetadataImage image) =>
         image.Topics.Any(static topic => topic.Creator != Creator.None) || image.DeletedTopics.All.Any(static deleted => deleted.Topic.Creator != Creator.None)
         || image.Transactions.All.Any(static transaction => transaction.Creator != Creator.None) || image.Quotas.All.Any(static quota => quota.Value.HasStocksOf(quota.Key));
@@ -270,7 +273,7 @@ internal static class MetadataSnapshotCodec
         int deleted = from.ReadCount(itemSize: 16, TopicRegistry.MaxDeleted);
         for (int i = 0; i < deleted; i++)
         {
-            // Version 1 knew the order alone: they happened before anything that is numbered.
+            // Version 1 stored only the order of deletions, so number them below all real versions.
             long when = isV1 ? i - (long)deleted : from.ReadInt64();
             TopicId id = from.ReadTopicId();
             if (when > version || TopicIds.Validate(id) is not null || !topics.TryAddDeleted(new TopicVersion(when, id)))

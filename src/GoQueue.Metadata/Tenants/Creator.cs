@@ -1,17 +1,19 @@
 namespace GoQueue.Metadata.Tenants;
 
-/// <summary>Who made a topic, or began a transaction: it counts for the quotas of both, whoever uses it.</summary>
-/// <param name="User">Of the credential; empty when nobody was asked, and for what brokers make.</param>
-/// <param name="Client">What the client called itself, with its tenant before it; the same.</param>
+/// <summary>
+/// The user and client that created a topic or began a transaction. It is charged to both quotas, regardless of who uses it.
+/// </summary>
+/// <param name="User">The authenticated user. Empty without authentication and for resources that brokers create.</param>
+/// <param name="Client">The client id with its tenant prefix. Empty if unknown and for resources that brokers create.</param>
 public sealed record Creator(string User, string Client)
 {
     public static readonly Creator None = new(string.Empty, string.Empty);
 
-    /// <summary>Leaves out names that no quota can have.</summary>
+    /// <summary>Creates an instance, omitting names that are not valid quota subjects.</summary>
     public static Creator Of(string user, string client) => new(Limitable(QuotaKind.User, user), Limitable(QuotaKind.Client, client));
 
-    /// <summary>Whose quotas something counts for.</summary>
-    /// <param name="tenant">Whose its name is.</param>
+    /// <summary>Returns the quota subjects that a resource is charged to.</summary>
+    /// <param name="tenant">The tenant that owns the resource.</param>
     public IEnumerable<QuotaSubject> HoldersIn(string tenant)
     {
         yield return new QuotaSubject(QuotaKind.Tenant, tenant);

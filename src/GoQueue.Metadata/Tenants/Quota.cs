@@ -2,19 +2,19 @@ using GoQueue.Core;
 
 namespace GoQueue.Metadata.Tenants;
 
-/// <summary>How much somebody may have or do, by resource. Limits hold for the whole cluster. Immutable.</summary>
+/// <summary>The cluster-wide limits of a tenant, user or client, by resource. Immutable.</summary>
 public sealed record Quota
 {
     public static readonly Quota None = new(new long[QuotaResources.All.Count + 1]);
 
-    private readonly long[] limits; // by the number of the resource
+    private readonly long[] limits; // Indexed by QuotaResource.
 
     private Quota(long[] limits) => this.limits = limits;
 
-    /// <summary>0 for no limit.</summary>
+    /// <summary>Returns the limit for a resource; 0 means unlimited.</summary>
     public long LimitOf(QuotaResource resource) => limits[(int)resource];
 
-    /// <summary>In the order of their numbers, without what is not limited.</summary>
+    /// <summary>The limits that are set, sorted by resource number.</summary>
     public IEnumerable<KeyValuePair<QuotaResource, long>> Limits => QuotaResources.All.Where(resource => LimitOf(resource) != 0).Select(resource => KeyValuePair.Create(resource, LimitOf(resource)));
 
     public Quota With(QuotaResource resource, long limit)
@@ -28,21 +28,21 @@ public sealed record Quota
 
     public override int GetHashCode() => Limits.Aggregate(0, static (hash, limit) => HashCode.Combine(hash, limit.Key, limit.Value));
 
-    /// <summary>The refusal of whatever would be more than a limit.</summary>
+    /// <summary>Returns the error for a request that would exceed a limit.</summary>
     public static Error Exceeded(QuotaSubject subject, QuotaResource resource, long limit, long used) => new(
         ErrorCode.QuotaExceeded,
         $"{subject} has a quota of {limit} {resource.Name()} and uses {used}, so this request exceeds the quota; "
             + $"{resource.WayOut()}, or ask an admin to raise the quota (goqueue tenant set-quota)");
 
-    /// <summary>Null when these can be limits.</summary>
+    /// <summary>Returns null if the limits are valid, or else the error.</summary>
     public Error? Validate() => limits.Any(static limit => limit < 0) ? new Error(ErrorCode.InvalidArgument, "a limit must be 0 or more; 0 means unlimited") : null;
 
-    /// <summary>Whether it limits what only tenants could have in the first version of the format.</summary>
+    /// <summary>Returns true if a user or client has a limit that format version 1 allowed only for tenants.</summary>
     internal bool HasStocksOf(QuotaSubject subject) => subject.Kind != QuotaKind.Tenant && Limits.Any(static limit => limit.Key >= QuotaResource.Topics);
 }
 
-/// <summary>Who has a quota.</summary>
-/// <param name="Name">Of a tenant, of a user, or what clients call themselves, with their tenant before it.</param>
+/// <summary>The tenant, user or client that a quota applies to.</summary>
+/// <param name="Name">The tenant name, the user name, or the client id with its tenant prefix.</param>
 public readonly record struct QuotaSubject(QuotaKind Kind, string Name) : IComparable<QuotaSubject>
 {
     public const int MaxLength = 249;
@@ -51,7 +51,7 @@ public readonly record struct QuotaSubject(QuotaKind Kind, string Name) : ICompa
 
     public override string ToString() => $"{Kind.ToString().ToLowerInvariant()} {Name}";
 
-    /// <summary>Null when somebody may be called so.</summary>
+    /// <summary>Returns null if the name is valid, or else the error.</summary>
     public Error? Validate() =>
         Kind == QuotaKind.Tenant ? TenantName.Validate(Name)
         : Enum.IsDefined(Kind) && Name.Length is > 0 and <= MaxLength && Name.AsSpan().IndexOfAnyExceptInRange(' ', '~') < 0 ? null
@@ -59,7 +59,7 @@ public readonly record struct QuotaSubject(QuotaKind Kind, string Name) : ICompa
             $"a quota applies to a tenant, or to a user or client whose name has 1 to {MaxLength} printable ASCII characters");
 }
 
-/// <summary>Numbers are part of the format.</summary>
+/// <summary>The type of a quota subject. The numbers are part of the stored format.</summary>
 public enum QuotaKind : byte
 {
     Tenant = 1,

@@ -15,10 +15,10 @@ public sealed class QuotaRegistry
 
     public int Count => quotas.Count;
 
-    /// <summary>Tenants, users and clients, each by name.</summary>
+    /// <summary>The quotas of tenants, then users, then clients, each sorted by name.</summary>
     public IEnumerable<KeyValuePair<QuotaSubject, Quota>> All => quotas;
 
-    /// <summary>Without any limit for who has no quota.</summary>
+    /// <summary>Returns the subject's quota, or an unlimited one if none is set.</summary>
     public Quota Of(QuotaSubject subject) => quotas.TryGetValue(subject, out Quota? quota) ? quota : Quota.None;
 
     internal QuotaRegistry With(QuotaSubject subject, Quota quota) => new(quota == Quota.None ? quotas.Remove(subject) : quotas.SetItem(subject, quota));

@@ -3,42 +3,42 @@ namespace GoQueue.Metadata.Tenants;
 /// <summary>What a quota limits. Numbers are part of the format and of the peer protocol.</summary>
 public enum QuotaResource : byte
 {
-    /// <summary>Bytes of messages that are sent in a second, as they come, before they are stored.</summary>
+    /// <summary>Message bytes published per second, measured as received, before storage.</summary>
     PublishRate = 1,
 
-    /// <summary>Bytes of messages that are read in a second.</summary>
+    /// <summary>Message bytes read per second.</summary>
     ReadRate = 2,
 
-    /// <summary>Requests in a second; on a stream each batch is one.</summary>
+    /// <summary>Requests per second. Each batch on a stream counts as one request.</summary>
     RequestRate = 3,
 
     Connections = 4,
 
-    /// <summary>Of a tenant; of users and clients those that they made.</summary>
+    /// <summary>The topics that a tenant owns, or that a user or client created.</summary>
     Topics = 5,
 
-    /// <summary>Of all those topics together.</summary>
+    /// <summary>The total partitions of the subject's topics.</summary>
     Partitions = 6,
 
-    /// <summary>Of their partitions together, each counted once however many replicas it has.</summary>
+    /// <summary>The total size of the subject's partitions, each counted once regardless of its replication factor.</summary>
     StoredBytes = 7,
 
     OpenTransactions = 8,
 
-    /// <summary>Messages that wait for their time.</summary>
+    /// <summary>Delayed messages that are not yet due.</summary>
     DelayedMessages = 9,
 }
 
-/// <summary>What is known of each resource.</summary>
+/// <summary>Names and properties of quota resources.</summary>
 public static class QuotaResources
 {
-    /// <summary>In the order of their numbers.</summary>
+    /// <summary>All resources, sorted by number.</summary>
     public static readonly IReadOnlyList<QuotaResource> All = Enum.GetValues<QuotaResource>();
 
-    /// <summary>Who exceeds it waits; of the others more is refused.</summary>
+    /// <summary>Returns true for a rate. Exceeding a rate throttles the client; exceeding any other limit rejects the request.</summary>
     public static bool IsRate(this QuotaResource resource) => resource <= QuotaResource.RequestRate;
 
-    /// <summary>The same word for it in metrics and messages.</summary>
+    /// <summary>Returns the name used in metrics and error messages.</summary>
     public static string Name(this QuotaResource resource) => resource switch
     {
         QuotaResource.PublishRate => "published bytes/s",

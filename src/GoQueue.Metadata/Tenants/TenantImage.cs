@@ -2,5 +2,5 @@ using GoQueue.Core;
 
 namespace GoQueue.Metadata.Tenants;
 
-/// <summary>A tenant as the metadata log knows it.</summary>
+/// <summary>The metadata of one tenant.</summary>
 public sealed record TenantImage(string Name, UnixMillis Created);

@@ -3,29 +3,30 @@ using GoQueue.Core;
 namespace GoQueue.Metadata.Tenants;
 
 /// <summary>
-/// Names of tenants, and of what is theirs: <c>acme/orders</c> is what tenant acme calls <c>orders</c>. What has no tenant before it belongs to the default one, as everything did before there were tenants.
+/// Tenant names and tenant-qualified resource names: <c>acme/orders</c> is <c>orders</c> in tenant acme. Names without a prefix belong to
+/// the default tenant, including all resources that predate tenants.
 /// </summary>
 public static class TenantName
 {
-    /// <summary>The tenant of credentials that name none. It is always there.</summary>
+    /// <summary>The tenant of credentials that specify none. It always exists.</summary>
     public const string Default = "default";
 
     public const int MaxLength = 32;
 
-    /// <summary>No topic and no group has it in its own name.</summary>
+    /// <summary>Ends the tenant prefix. Unqualified topic and group names cannot contain it.</summary>
     public const char Separator = '/';
 
-    /// <summary>Null when the name is fine, else the refusal.</summary>
+    /// <summary>Returns null if the name is valid, or else the error.</summary>
     public static Error? Validate(string? name) => name is not null && IsOne(name) ? null : new Error(ErrorCode.InvalidArgument,
         $"a tenant name must have 1 to {MaxLength} characters from a-z 0-9 -");
 
-    /// <summary>The tenant that stands before a name; null when none does.</summary>
+    /// <summary>Returns the tenant in a name's prefix; null if there is none.</summary>
     public static string? Of(string name) => name.IndexOf(Separator) is var end and > 0 && IsOne(name.AsSpan(0, end)) ? name[..end] : null;
 
-    /// <summary>A name as its tenant writes it.</summary>
+    /// <summary>Returns the name without its tenant prefix.</summary>
     public static string Own(string name) => Of(name) is { } tenant ? name[(tenant.Length + 1)..] : name;
 
-    /// <summary>What all names of a tenant begin with; nothing for the default one.</summary>
+    /// <summary>Returns the prefix of a tenant's resource names; empty for the default tenant.</summary>
     public static string PrefixOf(string tenant) => tenant == Default ? string.Empty : tenant + Separator;
 
     private static bool IsOne(ReadOnlySpan<char> name)

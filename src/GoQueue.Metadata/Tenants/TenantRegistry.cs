@@ -3,7 +3,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Metadata.Tenants;
 
-/// <summary>The tenants of an image, but for the default one. Immutable, and another object only when they changed.</summary>
+/// <summary>The tenants of an image, excluding the default tenant. Immutable; the instance changes only when the tenants change.</summary>
 public sealed class TenantRegistry
 {
     public const int MaxCount = 10_000;
@@ -16,20 +16,20 @@ public sealed class TenantRegistry
 
     public int Count => tenants.Count;
 
-    /// <summary>In ordinal order.</summary>
+    /// <summary>The tenants in ordinal name order.</summary>
     public IEnumerable<TenantImage> All => tenants.Values;
 
-    /// <summary>Also true for the default one.</summary>
+    /// <summary>Returns true if the tenant exists. The default tenant always does.</summary>
     public bool Contains(string tenant) => tenant == TenantName.Default || tenants.ContainsKey(tenant);
 
-    /// <summary>Whose the name is, whether or not there is something with it.</summary>
+    /// <summary>Returns the tenant whose namespace contains the name. The resource need not exist.</summary>
     public string OwnerOf(string name) => Count > 0 && TenantName.Of(name) is { } tenant && tenants.ContainsKey(tenant) ? tenant : TenantName.Default;
 
     internal TenantRegistry With(TenantImage tenant) => new(tenants.SetItem(tenant.Name, tenant));
 
     internal TenantRegistry Without(string tenant) => new(tenants.Remove(tenant));
 
-    /// <summary>As a snapshot has them. Null when something is out of order or there twice.</summary>
+    /// <summary>Builds the registry from a snapshot. Returns null if entries are invalid, unsorted or duplicated.</summary>
     internal static TenantRegistry? Of(IReadOnlyList<TenantImage> all)
     {
         for (int i = 0; i < all.Count; i++)

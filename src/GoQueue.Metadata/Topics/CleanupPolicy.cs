@@ -1,11 +1,11 @@
 namespace GoQueue.Metadata.Topics;
 
-/// <summary>How old data leaves a partition.</summary>
+/// <summary>How old data is removed from a partition.</summary>
 public enum CleanupPolicy
 {
-    /// <summary>Whole segments, by time and size.</summary>
+    /// <summary>Deletes whole segments by age and size.</summary>
     Delete = 0,
 
-    /// <summary>Records superseded by a later one of the same key.</summary>
+    /// <summary>Removes records superseded by a later record with the same key.</summary>
     Compact = 1,
 }

@@ -9,6 +9,6 @@ public static class DeadLetterTopic
 
     public static bool IsOne(string topic) => topic.EndsWith(Suffix, StringComparison.Ordinal);
 
-    /// <summary>The topic whose dead letters are in one of this name; null when it is no such name.</summary>
+    /// <summary>Returns the source topic of a dead-letter topic; null for any other name.</summary>
     public static string? SourceOf(string name) => IsOne(name) ? name[..^Suffix.Length] : null;
 }

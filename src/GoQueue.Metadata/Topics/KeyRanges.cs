@@ -2,7 +2,9 @@ using GoQueue.Core;
 
 namespace GoQueue.Metadata.Topics;
 
-/// <summary>The key ranges of a topic in order of hashes, for finding the one of a key. Shared by all images of a topic with the same layout.</summary>
+/// <summary>
+/// A topic's key ranges sorted by hash, for finding a key's partition. Shared by all images of the topic with the same layout.
+/// </summary>
 internal sealed class KeyRanges
 {
     private readonly uint[] firstHashes;

@@ -5,8 +5,8 @@ using GoQueue.Core.Records;
 namespace GoQueue.Metadata.Topics;
 
 /// <summary>
-/// How queues share deliveries out between the priorities of a topic: each gets a part by its weight, or, in the strict order, everything as long as it has messages and no more urgent one has. As text
-/// <c>50/25/15/7/3</c>, from critical to background, or <c>strict</c>.
+/// How queues divide deliveries among a topic's priorities: in proportion to weights, or strictly by highest priority first. Written as
+/// <c>50/25/15/7/3</c>, from critical to background, or as <c>strict</c>.
 /// </summary>
 public readonly record struct LaneWeights(short Critical, short High, short Normal, short Low, short Background)
 {
@@ -22,10 +22,13 @@ public readonly record struct LaneWeights(short Critical, short High, short Norm
 
     public bool IsStrict => this == Strict;
 
-    /// <summary>All weights are usable, or it is the strict order.</summary>
+    /// <summary>True if the mode is strict or all weights are in range.</summary>
     public bool IsValid => IsStrict || (IsWeight(Critical) && IsWeight(High) && IsWeight(Normal) && IsWeight(Low) && IsWeight(Background));
 
-    /// <summary>False when it makes no sense; <see cref="Expected"/> says what does. Letter case and spaces do not matter, and commas or colons may stand for the slashes.</summary>
+    /// <summary>
+    /// Parses weights in the format that <see cref="Expected"/> describes. Ignores case and spaces, and accepts commas or colons instead of
+    /// slashes.
+    /// </summary>
     public static bool TryParse([NotNullWhen(true)] string? text, out LaneWeights weights)
     {
         weights = Strict;

@@ -2,62 +2,68 @@ using GoQueue.Core;
 
 namespace GoQueue.Metadata.Topics;
 
-/// <summary>One partition as the metadata log knows it. Immutable; every change but one of the key range makes another with the next partition epoch.</summary>
+/// <summary>
+/// The metadata of one partition. Immutable; every change except to the key range creates a copy with the next partition epoch.
+/// </summary>
 /// <remarks>
-/// Always true (checked where a state is made): ISR, ELR, adding and removing are parts of the replicas, in their order; ISR and ELR share no node; a
-/// leader is in the ISR; an empty ISR has no leader. The ISR is empty only when every node that held all committed records came back with another
-/// disk: then nobody may lead without an unclean election.
+/// Invariants, checked whenever a state is built: the ISR, ELR, adding and removing lists are subsets of the replicas, in replica order;
+/// the ISR and ELR are disjoint; the leader is in the ISR; an empty ISR has no leader. The ISR is empty only if every node that had all
+/// committed records returned with a different disk. Only an unclean election can then choose a leader.
 /// </remarks>
 public sealed record PartitionImage
 {
-    /// <summary>Most replicas of a partition; the stored form keeps sets of them in 16 bits.</summary>
+    /// <summary>The maximum number of replicas. The stored format encodes replica subsets in 16 bits.</summary>
     public const int MaxReplicas = 16;
 
     public required PartitionIndex Index { get; init; }
 
-    /// <summary>The key hashes that belong here.</summary>
+    /// <summary>The range of key hashes that this partition owns.</summary>
     public required HashRange Keys { get; init; }
 
-    /// <summary>Of a partition that was added to the topic; null for one that it began with.</summary>
+    /// <summary>The origin of an added partition; null for one created with the topic.</summary>
     public PartitionOrigin? Origin { get; init; }
 
-    /// <summary>Every node that keeps the partition, the preferred leader first. During a reassignment the target first, then those on their way out.</summary>
+    /// <summary>All replicas, preferred leader first. During a reassignment, the target replicas precede those being removed.</summary>
     public required NodeList Replicas { get; init; }
 
-    /// <summary>ISR: those that hold every committed record and count for new ones (R1).</summary>
+    /// <summary>The ISR: the replicas that have every committed record and count towards the high watermark (R1).</summary>
     public required NodeList InSync { get; init; }
 
-    /// <summary>ELR: out of the ISR, but sure to hold every committed record, because nothing was committed since they left it (L2).</summary>
+    /// <summary>
+    /// The ELR: replicas outside the ISR that have every committed record, because nothing was committed since they left it (L2).
+    /// </summary>
     public NodeList EligibleLeaders { get; init; } = NodeList.Empty;
 
-    /// <summary>Null: nobody leads, the partition is offline.</summary>
+    /// <summary>The leader; null if the partition is offline.</summary>
     public required NodeId? Leader { get; init; }
 
-    /// <summary>Raised by every change of the leader, to none included (E1).</summary>
+    /// <summary>Incremented by every leader change, including a change to no leader (E1).</summary>
     public LeaderEpoch LeaderEpoch { get; init; }
 
     public PartitionEpoch PartitionEpoch { get; init; }
 
-    /// <summary>Who led last while nobody leads; null while somebody does, and when it is no replica any more.</summary>
+    /// <summary>The last leader of an offline partition. Null if the partition has a leader or that node is no longer a replica.</summary>
     public NodeId? LastKnownLeader { get; init; }
 
-    /// <summary>Replicas that a reassignment brings in; they stay so until they are in the ISR and the old ones go.</summary>
+    /// <summary>
+    /// The replicas that a reassignment is adding. They stay in this list until they are in the ISR and the old replicas are removed.
+    /// </summary>
     public NodeList Adding { get; init; } = NodeList.Empty;
 
-    /// <summary>Replicas that a reassignment takes away once the target is in sync.</summary>
+    /// <summary>The replicas that a reassignment removes once the target is in sync.</summary>
     public NodeList Removing { get; init; } = NodeList.Empty;
 
     public bool IsReassigning => Adding.Count > 0 || Removing.Count > 0;
 
     public bool IsOffline => Leader is null;
 
-    /// <summary>The replicas that stay, in order of preference.</summary>
+    /// <summary>The replicas that remain after any reassignment, in order of preference.</summary>
     public NodeList Target => Removing.Count == 0 ? Replicas : Replicas.Without(Removing);
 
-    /// <summary>What a leader and everything else is chosen by.</summary>
+    /// <summary>The first replica, which elections and balancing prefer.</summary>
     public NodeId PreferredLeader => Replicas[0];
 
-    /// <summary>A partition as it begins: every replica in sync, the first of them leads.</summary>
+    /// <summary>Creates a new partition with all replicas in sync and the first as leader.</summary>
     public static PartitionImage New(PartitionIndex index, HashRange keys, NodeList replicas) => new()
     {
         Index = index,
@@ -67,7 +73,7 @@ public sealed record PartitionImage
         Leader = replicas[0],
     };
 
-    /// <summary>Null when the parts fit together, else what is wrong.</summary>
+    /// <summary>Returns null if the partition is consistent, or else the violated invariant.</summary>
     public string? FindFault()
     {
         if (Replicas.Count is < 1 or > MaxReplicas)
@@ -100,7 +106,7 @@ public sealed record PartitionImage
             : null;
     }
 
-    /// <summary>The same nodes in the order of the replicas; those that are none are left out.</summary>
+    /// <summary>Returns the nodes in replica order, omitting non-replicas.</summary>
     public NodeList InOrder(NodeList nodes) => nodes.Equals(Replicas) ? Replicas : Replicas.Where(nodes.Contains);
 
     private bool IsPart(NodeList nodes) => nodes.Count == 0 || InOrder(nodes).Equals(nodes);

@@ -3,19 +3,22 @@ using GoQueue.Metadata.Cluster;
 
 namespace GoQueue.Metadata.Topics;
 
-/// <summary>The rule for the partitions of a topic: 1 to 10000, numbered densely from 0, every key hash in exactly one range (docs/rules.md Z1, Z2).</summary>
+/// <summary>
+/// Builds and validates a topic's partitions: 1 to 10000, numbered consecutively from 0, with every key hash in exactly one range
+/// (docs/rules.md Z1, Z2).
+/// </summary>
 public static class PartitionLayout
 {
     public const int MaxPartitions = 10_000;
 
-    /// <summary>Equal ranges in index order, all on one node: what a new topic on one node gets.</summary>
+    /// <summary>Creates partitions with equal ranges in index order, all on one node.</summary>
     public static IReadOnlyList<PartitionImage> Equal(int count, NodeId leader)
     {
         NodeList one = NodeList.Of(leader);
         return Equal([.. Enumerable.Repeat(one, count)]);
     }
 
-    /// <summary>Equal ranges in index order, one partition for each list of replicas.</summary>
+    /// <summary>Creates one partition per replica list, with equal ranges in index order.</summary>
     public static IReadOnlyList<PartitionImage> Equal(IReadOnlyList<NodeList> replicas)
     {
         Invariant.Check(replicas.Count is >= 1 and <= MaxPartitions, "the partition count was validated");
@@ -28,12 +31,12 @@ public static class PartitionLayout
         return partitions;
     }
 
-    /// <summary>Null when a topic may have so many partitions, else the refusal.</summary>
+    /// <summary>Returns null if the partition count is valid, or else the error.</summary>
     public static Error? ValidateCount(int count) =>
         count is >= 1 and <= MaxPartitions ? null : new Error(ErrorCode.InvalidPartitionCount,
             $"a topic must have 1 to {MaxPartitions} partitions, not {count}");
 
-    /// <summary>Null when the layout is whole, else the refusal.</summary>
+    /// <summary>Returns null if the layout is valid and complete, or else the error.</summary>
     public static Error? Validate(IReadOnlyList<PartitionImage> partitions)
     {
         if (ValidateCount(partitions.Count) is { } wrongCount)
@@ -44,7 +47,7 @@ public static class PartitionLayout
         return ValidateEach(partitions, 0) ?? ValidateCover(partitions);
     }
 
-    /// <summary>As <see cref="Validate"/>, for partitions that are a part of a topic.</summary>
+    /// <summary>Like <see cref="Validate"/>, but for a subset of a topic's partitions.</summary>
     internal static Error? ValidateEach(IReadOnlyList<PartitionImage> partitions, int firstIndex)
     {
         HashSet<NodeId> seen = [];

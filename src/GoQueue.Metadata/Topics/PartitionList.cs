@@ -51,7 +51,7 @@ internal sealed class PartitionList : IReadOnlyList<PartitionImage>
         return new PartitionList(chunks, partitions.Count);
     }
 
-    /// <summary>Each chunk is copied once, however many of its partitions change.</summary>
+    /// <summary>Returns a copy with the given partitions replaced. Each affected chunk is copied once.</summary>
     public PartitionList With(IReadOnlyList<PartitionImage> changed)
     {
         PartitionImage[][] copy = [.. chunks];

@@ -3,9 +3,9 @@ using GoQueue.Core;
 namespace GoQueue.Metadata.Topics;
 
 /// <summary>
-/// Where the keys of an added partition came from. What was published of them before stays in the parent, so readers that keep the order of keys read the parent up to
-/// <paramref name="End"/> first (Z2).
+/// The parent from which an added partition took its keys. Earlier messages for those keys stay in the parent, so consumers that preserve
+/// key order first read the parent up to <paramref name="End"/> (Z2).
 /// </summary>
-/// <param name="AddedAt">Clock of the node that added it.</param>
-/// <param name="End">In the parent: none of the keys is behind it. None while that is not settled.</param>
+/// <param name="AddedAt">When the partition was added, on the proposer's clock.</param>
+/// <param name="End">The parent offset after which the moved keys no longer appear. None until it is known.</param>
 public readonly record struct PartitionOrigin(PartitionIndex Parent, UnixMillis AddedAt, Offset End);

@@ -3,12 +3,13 @@ using GoQueue.Metadata.Commands;
 
 namespace GoQueue.Metadata.Topics;
 
-/// <summary>How a partition gets from one state to the next. Every change of a leader, ISR or ELR is made here.</summary>
+/// <summary>The state transitions of a partition. Every leader, ISR and ELR change goes through this class.</summary>
 internal static class PartitionRules
 {
     /// <summary>
-    /// The state after a decision. L2: who leaves an ISR that is then below the minimum stays eligible, because nothing is committed without it; at or
-    /// above the minimum nobody is. An election that is not clean gives up what the others hold, so nobody stays eligible beside its leader.
+    /// Returns the partition after a change. L2: replicas that leave the ISR join the ELR if the ISR is then below its minimum size,
+    /// because nothing can be committed; otherwise the ELR is empty. An unclean election abandons the other replicas' data, so it clears
+    /// the ELR.
     /// </summary>
     public static PartitionImage Next(PartitionImage before, NodeId? leader, NodeList inSync, ReplicaAssignment? assignment, NodeList distrusted, ElectionKind election, int minInSync)
     {
@@ -20,7 +21,7 @@ internal static class PartitionRules
             : replicas.Where(node => (before.InSync.Contains(node) || before.EligibleLeaders.Contains(node)) && !isr.Contains(node) && !distrusted.Contains(node));
         if (isr.Count == 0 && leader is null)
         {
-            (isr, elr) = (elr, NodeList.Empty); // they hold every committed record, which is what being in sync means
+            (isr, elr) = (elr, NodeList.Empty); // ELR members have every committed record, so they qualify as in sync.
         }
 
         NodeId? last = leader is null ? before.Leader ?? before.LastKnownLeader : null;
@@ -40,7 +41,7 @@ internal static class PartitionRules
         return after;
     }
 
-    /// <summary>A broker came back: it leads nothing any more, and may have lost its place in ISR and ELR.</summary>
+    /// <summary>Removes a restarted broker's leadership and, optionally, its ISR and ELR membership.</summary>
     public static PartitionImage WithoutReturned(PartitionImage before, NodeId node, bool losesPlace, int minInSync)
     {
         NodeId? leader = before.Leader == node ? null : before.Leader;
@@ -48,7 +49,7 @@ internal static class PartitionRules
         return Next(before, leader, inSync, null, losesPlace ? NodeList.Of(node) : NodeList.Empty, ElectionKind.Clean, minInSync);
     }
 
-    /// <summary>What holds whatever was asked for (M1-M3, L1, L2). Breaking it is a bug here.</summary>
+    /// <summary>Checks the invariants that hold for every change (M1-M3, L1, L2). A violation is a bug in this class.</summary>
     private static void Check(PartitionImage before, PartitionImage after, ElectionKind election, int minInSync)
     {
         if (after.FindFault() is { } fault)

@@ -1,6 +1,6 @@
 namespace GoQueue.Metadata.Topics;
 
-/// <summary>How a key is placed. Numbers are part of the metadata format.</summary>
+/// <summary>How keys map to partitions. The numbers are part of the metadata format.</summary>
 public enum Partitioner
 {
     /// <summary>By the range of hashes that a partition owns. Adding partitions moves few keys, and their order is kept.</summary>

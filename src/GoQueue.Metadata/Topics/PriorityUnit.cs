@@ -1,6 +1,6 @@
 namespace GoQueue.Metadata.Topics;
 
-/// <summary>What the weights of priorities are shares of.</summary>
+/// <summary>The unit that priority weights apply to.</summary>
 public enum PriorityUnit
 {
     Bytes = 0,

@@ -1,11 +1,11 @@
 namespace GoQueue.Metadata.Topics;
 
-/// <summary>How the rest of a message grows with its failures. Numbers are stored.</summary>
+/// <summary>How a message's retry backoff grows with each failure. The numbers are part of the stored format.</summary>
 public enum RetryBackoffType
 {
-    /// <summary>Twice as long after each: 1, 2, 4, 8 s.</summary>
+    /// <summary>Doubles after each failure: 1, 2, 4, 8 s.</summary>
     Exponential = 0,
 
-    /// <summary>By the same amount after each: 1, 2, 3, 4 s.</summary>
+    /// <summary>Grows by a constant amount after each failure: 1, 2, 3, 4 s.</summary>
     Linear = 1,
 }

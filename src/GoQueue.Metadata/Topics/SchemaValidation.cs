@@ -1,14 +1,14 @@
 namespace GoQueue.Metadata.Topics;
 
-/// <summary>What happens to messages that do not fit their schema.</summary>
+/// <summary>How the broker handles messages that do not match their schema.</summary>
 public enum SchemaValidation
 {
-    /// <summary>Nobody looks.</summary>
+    /// <summary>Messages are not validated.</summary>
     Off = 0,
 
-    /// <summary>They are stored with a header that says so.</summary>
+    /// <summary>Invalid messages are stored with a warning header.</summary>
     Warn = 1,
 
-    /// <summary>They are refused.</summary>
+    /// <summary>Invalid messages are rejected.</summary>
     Enforce = 2,
 }

@@ -1,11 +1,11 @@
 namespace GoQueue.Metadata.Topics;
 
-/// <summary>Whose clock the timestamps of messages come from. Numbers are part of the metadata format.</summary>
+/// <summary>The source of message timestamps. The numbers are part of the metadata format.</summary>
 public enum TimestampType
 {
-    /// <summary>The producer's: when the message was made.</summary>
+    /// <summary>The time at which the producer created the message.</summary>
     Create = 0,
 
-    /// <summary>The leader's: when it was stored.</summary>
+    /// <summary>The time at which the leader appended the message.</summary>
     Append = 1,
 }

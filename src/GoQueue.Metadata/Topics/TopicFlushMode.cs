@@ -1,6 +1,6 @@
 namespace GoQueue.Metadata.Topics;
 
-/// <summary>When appended data is flushed; the storage layer has the same three.</summary>
+/// <summary>When appended data is fsynced. Mirrors the storage layer's three flush modes.</summary>
 public enum TopicFlushMode
 {
     Flush = 0,

@@ -2,7 +2,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Metadata.Topics;
 
-/// <summary>The rule for topic ids: any but the zero id, which stands for a field that was never set.</summary>
+/// <summary>Validates topic ids. Only the zero id, which indicates an unset field, is invalid.</summary>
 internal static class TopicIds
 {
     public static Error? Validate(TopicId id) =>

@@ -3,7 +3,7 @@ using GoQueue.Metadata.Tenants;
 
 namespace GoQueue.Metadata.Topics;
 
-/// <summary>One topic as the metadata log knows it. Immutable; a change makes another one that shares what did not change.</summary>
+/// <summary>The metadata of one topic. Immutable; a change creates a copy that shares the unchanged parts.</summary>
 public sealed class TopicImage
 {
     private readonly PartitionList partitions = PartitionList.From([]);
@@ -16,22 +16,24 @@ public sealed class TopicImage
 
     public required TopicSettings Settings { get; init; }
 
-    /// <summary>By index, dense from 0. Their key ranges cover the hash space without overlap.</summary>
+    /// <summary>The partitions, numbered consecutively from 0. Their key ranges cover the hash space without overlap.</summary>
     public required IReadOnlyList<PartitionImage> Partitions
     {
         get => partitions;
         init => partitions = PartitionList.From(value);
     }
 
-    /// <summary>The image version that its settings or its number of partitions came with; what a change of them is based on.</summary>
+    /// <summary>
+    /// The image version of the last change to the settings or partition count. Such changes use it as their expected version.
+    /// </summary>
     public required long Version { get; init; }
 
     /// <summary>The image version of the last change of anything here, leaders and ISRs included; at least <see cref="Version"/>.</summary>
     public long LastChange { get; init; }
 
     /// <summary>
-    /// The image version since which the flush mode is <see cref="TopicFlushMode.Flush"/>; 0 since its creation, -1 while it is another mode. What a broker
-    /// acknowledged is on its disk if it registered later than this (docs/adr/0009).
+    /// The image version since which the flush mode has been <see cref="TopicFlushMode.Flush"/>: 0 if since creation, -1 in any other mode.
+    /// A broker that registered after this version has fsynced everything that it acknowledged (docs/adr/0009).
     /// </summary>
     public long FlushedSince { get; init; }
 
@@ -39,7 +41,7 @@ public sealed class TopicImage
 
     public Creator Creator { get; init; } = Creator.None;
 
-    /// <summary>Every node with a replica, in order of node ids. Made on first use and shared as long as no replicas change.</summary>
+    /// <summary>All nodes with a replica, sorted by node id. Built lazily and shared until the replicas change.</summary>
     public NodeList Hosts
     {
         get
@@ -49,7 +51,7 @@ public sealed class TopicImage
         }
     }
 
-    /// <summary>The one partition whose range holds the key's hash, or the one that Kafka clients choose.</summary>
+    /// <summary>Returns a key's partition, by hash range or by Kafka's murmur2 partitioner.</summary>
     public PartitionIndex PartitionOf(ReadOnlySpan<byte> key)
     {
         if (Settings.Partitioner == Partitioner.Murmur2)
@@ -62,7 +64,8 @@ public sealed class TopicImage
     }
 
     /// <summary>
-    /// The partition of a request that has a number instead of a key. When partitions are added it stays or moves as a key would, so that a repeat is found where the first one went.
+    /// Returns the partition for a request that has a number instead of a key. When partitions are added, the number stays or moves as a
+    /// key would, so that a retry can find the original.
     /// </summary>
     public PartitionIndex PartitionOf(int number)
     {
@@ -73,7 +76,7 @@ public sealed class TopicImage
             return new PartitionIndex(number % partitions.Count);
         }
 
-        // One hash of those that the partition had at first.
+        // Pick a hash from the partition's original range.
         HashRange whole = partitions[at].Keys;
         HashSet<int> parts = [at];
         for (int i = first; i < partitions.Count; i++)
@@ -89,7 +92,7 @@ public sealed class TopicImage
         return ranges.Find((uint)(whole.First + (Murmur3.Hash(BitConverter.GetBytes(number)) % ((ulong)whole.Last - whole.First + 1))));
     }
 
-    /// <summary>The same under a name that it may not have had.</summary>
+    /// <summary>Returns a copy with the given name.</summary>
     internal TopicImage Renamed(string name, long version) => new()
     {
         Id = Id,
@@ -122,7 +125,7 @@ public sealed class TopicImage
         hosts = hosts,
     };
 
-    /// <summary>Some partitions are in another state; none is new and no key range moved.</summary>
+    /// <summary>Returns a copy with updated partitions. The partition count and key ranges must not change.</summary>
     internal TopicImage With(IReadOnlyList<PartitionImage> changed, long version)
     {
         bool sameHosts = true;
@@ -152,7 +155,7 @@ public sealed class TopicImage
         };
     }
 
-    /// <summary>Another layout of the keys: the first partitions may have smaller ranges, more stand behind them.</summary>
+    /// <summary>Returns a copy with a new key layout, in which existing ranges may be narrower and new partitions follow them.</summary>
     internal TopicImage WithLayout(IReadOnlyList<PartitionImage> layout, long version) => new()
     {
         Id = Id,
@@ -166,7 +169,7 @@ public sealed class TopicImage
         Creator = Creator,
     };
 
-    /// <summary>L4: its members were judged by the other threshold.</summary>
+    /// <summary>Clears all ELRs, because they were computed with the previous minimum ISR size (L4).</summary>
     private PartitionList WithoutEligibleLeaders()
     {
         List<PartitionImage> changed = [];

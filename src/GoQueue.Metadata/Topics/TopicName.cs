@@ -3,19 +3,24 @@ using GoQueue.Metadata.Tenants;
 
 namespace GoQueue.Metadata.Topics;
 
-/// <summary>The rule for names: 1 to 249 of <c>[A-Za-z0-9._-]</c>, not <c>.</c> or <c>..</c>. Names that differ only in case may not exist together.</summary>
+/// <summary>
+/// Validates topic names: 1 to 249 characters from <c>[A-Za-z0-9._-]</c>, except <c>.</c> and <c>..</c>. Two names must differ by more than
+/// case.
+/// </summary>
 public static class TopicName
 {
     public const int MaxLength = 249;
 
-    /// <summary>Null when the name is fine, else the refusal.</summary>
+    /// <summary>Returns null if the name is valid, or else the error.</summary>
     public static Error? Validate(string? name) => FindFault(name, "topic") is { } fault ? new Error(ErrorCode.InvalidTopicName, fault) : null;
 
-    /// <summary>The same for a name that may have its tenant before it, as the metadata log has them. Together they are no longer than a name alone.</summary>
+    /// <summary>
+    /// Validates a name that may have a tenant prefix, as stored in the metadata log. The length limit includes the prefix.
+    /// </summary>
     public static Error? ValidateQualified(string? name) => Validate(name?.Length <= MaxLength ? TenantName.Own(name) : name);
 
-    /// <summary>What is wrong with a name that follows this rule, or null.</summary>
-    /// <param name="kind">What is named, for the sentence.</param>
+    /// <summary>Returns null if a name follows the rules for topic names, or else the reason.</summary>
+    /// <param name="kind">The kind of name, for the error message.</param>
     internal static string? FindFault(string? name, string kind)
     {
         if (string.IsNullOrEmpty(name))

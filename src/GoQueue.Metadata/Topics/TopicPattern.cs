@@ -4,8 +4,8 @@ using GoQueue.Metadata.Tenants;
 namespace GoQueue.Metadata.Topics;
 
 /// <summary>
-/// What a consumer reads: names of topics, and patterns in which <c>*</c> stands for any characters. A pattern stands for the topics there are at any time (docs/rules.md G8), without
-/// dead letters unless it ends with <c>.dlq</c>.
+/// Matches subscriptions, which contain topic names and patterns in which <c>*</c> matches any characters. A pattern also matches topics
+/// created later (docs/rules.md G8). It matches dead-letter topics only if it ends with <c>.dlq</c>.
 /// </summary>
 public static class TopicPattern
 {
@@ -13,11 +13,11 @@ public static class TopicPattern
 
     public static bool IsOne(string text) => text.Contains(Any, StringComparison.Ordinal);
 
-    /// <summary>Null when it is a name or a pattern, else the refusal.</summary>
+    /// <summary>Returns null for a valid name or pattern, or else the error.</summary>
     public static Error? Validate(string? text) =>
         text?.Length <= TopicName.MaxLength && IsOne(text) && TopicName.ValidateQualified(text.Replace(Any, '-')) is null ? null : TopicName.ValidateQualified(text);
 
-    /// <summary>Whether one of the names and patterns means this topic.</summary>
+    /// <summary>Returns true if any name or pattern in the subscription matches the topic.</summary>
     public static bool Selects(IReadOnlyList<string> subscription, string topic)
     {
         foreach (string text in subscription)
@@ -31,7 +31,7 @@ public static class TopicPattern
         return false;
     }
 
-    /// <summary>The topics that are meant and exist, each once.</summary>
+    /// <summary>Returns the distinct existing topics that match the subscription.</summary>
     public static IEnumerable<TopicImage> Find(MetadataImage image, IReadOnlyList<string> subscription)
     {
         if (subscription.Any(IsOne))
@@ -42,7 +42,7 @@ public static class TopicPattern
         return subscription.Select(name => image.TryGetTopic(name, out TopicImage? topic) ? topic : null).OfType<TopicImage>();
     }
 
-    /// <summary>Takes as long as both texts together, times the number of stars at worst.</summary>
+    /// <summary>Matches a pattern. The worst case is the combined length of both strings times the number of wildcards.</summary>
     private static bool Matches(string pattern, string topic)
     {
         if ((DeadLetterTopic.IsOne(topic) && !DeadLetterTopic.IsOne(pattern)) || !TenantOf(pattern).SequenceEqual(TenantOf(topic)))
@@ -51,7 +51,7 @@ public static class TopicPattern
         }
 
         int at = 0;
-        int star = -1; // the last one passed, and how much of the topic it stands for so far
+        int star = -1; // The last wildcard seen, and the topic position that it has matched up to.
         int eaten = 0;
         for (int i = 0; i < topic.Length;)
         {
@@ -78,6 +78,6 @@ public static class TopicPattern
         return pattern.AsSpan(at).Trim(Any).IsEmpty;
     }
 
-    /// <summary>A star stands for no slash: a pattern means topics of its own tenant.</summary>
+    /// <summary>Returns the tenant prefix. A wildcard never matches a slash, so a pattern matches only its own tenant's topics.</summary>
     private static ReadOnlySpan<char> TenantOf(string name) => name.AsSpan(0, name.IndexOf(TenantName.Separator) + 1);
 }

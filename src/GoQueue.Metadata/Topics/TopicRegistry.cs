@@ -5,16 +5,18 @@ using GoQueue.Core;
 namespace GoQueue.Metadata.Topics;
 
 /// <summary>
-/// The topics of an image: persistent trees by name, by id, and by name without regard to case. All in a defined order: ordinal names, ids.
-/// Names are ASCII, so ignoring case is a matter of 26 letters and the same everywhere. The last deleted ids are remembered, so that a node
-/// removes data because it was deleted and never because it is not mentioned.
+/// The topics of an image, in sorted persistent trees by ordinal name, by id and by case-insensitive name. Names are ASCII, so case folding
+/// is the same on every platform. Recently deleted ids are remembered, so that a node removes data only after an explicit deletion, never
+/// because a topic is missing.
 /// </summary>
 internal sealed class TopicRegistry
 {
-    /// <summary>Partitions of all topics together: each is a directory and a loop on its nodes.</summary>
+    /// <summary>The maximum number of partitions in all topics. Each needs a directory and a loop on its replicas.</summary>
     public const int MaxPartitions = 1_000_000;
 
-    /// <summary>Deletions remembered, 24 bytes each and tree nodes; far more than a node misses while it is away.</summary>
+    /// <summary>
+    /// The number of deletions remembered, far more than a node misses while offline. Each costs 24 bytes plus tree nodes.
+    /// </summary>
     public const int MaxDeleted = 10_000;
 
     public static readonly TopicRegistry Empty = new()
@@ -39,45 +41,47 @@ internal sealed class TopicRegistry
 
     private ImmutableSortedDictionary<TopicId, TopicImage> ById { get; init; } = null!;
 
-    /// <summary>Names without regard to case, and how they are spelled.</summary>
+    /// <summary>Maps case-insensitive names to their exact spelling.</summary>
     private ImmutableSortedDictionary<string, string> Spellings { get; init; } = null!;
 
-    /// <summary>Every topic at its last change: who follows looks at what changed and not at everything.</summary>
+    /// <summary>The topics sorted by last change, so that watchers need to examine only changed topics.</summary>
     private ImmutableSortedSet<TopicVersion> ByChange { get; init; } = null!;
 
-    /// <summary>The topics with a replica on a node; a broker that dies names its partitions without a walk over all.</summary>
+    /// <summary>The topics with a replica on each node, for finding a failed broker's partitions without a full scan.</summary>
     private ImmutableSortedDictionary<NodeId, ImmutableSortedSet<TopicId>> ByHost { get; init; } = null!;
 
     private ImmutableSortedSet<TopicId> Deleted { get; init; } = null!;
 
     private ImmutableSortedSet<TopicVersion> DeletedInOrder { get; init; } = null!;
 
-    /// <summary>Partitions whose replicas are being exchanged.</summary>
+    /// <summary>The partitions being reassigned.</summary>
     public ImmutableSortedSet<TopicPartition> Reassigning { get; private init; } = null!;
 
-    /// <summary>Partitions that began a reassignment since none was under way; those among them that are not in <see cref="Reassigning"/> are done.</summary>
+    /// <summary>
+    /// The number of partition reassignments started since none was last in progress. Those not in <see cref="Reassigning"/> have finished.
+    /// </summary>
     public int ReassignmentTotal { get; private init; }
 
     public int PartitionCount { get; private init; }
 
     public int Count => ByName.Count;
 
-    /// <summary>With the image version of their deletion, oldest first.</summary>
+    /// <summary>The deleted topic ids with the image version of their deletion, oldest first.</summary>
     public IReadOnlyList<TopicVersion> DeletedIds => DeletedInOrder;
 
     public int DeletedCount => Deleted.Count;
 
-    /// <summary>Two readers may both make it at first; the lists are equal, so either may stay.</summary>
+    /// <summary>The topics sorted by name, built lazily. Racing readers build equal lists, so no lock is needed.</summary>
     public IReadOnlyList<TopicImage> InNameOrder => inNameOrder ??= [.. ByName.Values];
 
     public bool TryGet(string name, [MaybeNullWhen(false)] out TopicImage topic) => ByName.TryGetValue(name, out topic);
 
-    /// <summary>For good.</summary>
+    /// <summary>Returns true if the topic is permanently deleted.</summary>
     public bool IsDeleted(TopicId id) => Deleted.Contains(id);
 
     public bool TryGet(TopicId id, [MaybeNullWhen(false)] out TopicImage topic) => ById.TryGetValue(id, out topic);
 
-    /// <summary>Null when the topic may be added, else the refusal.</summary>
+    /// <summary>Returns null if the topic can be added, or else the error.</summary>
     public Error? Refuses(string name, int partitions)
     {
         if (Spellings.TryGetValue(name, out string? spelling))
@@ -111,13 +115,13 @@ internal sealed class TopicRegistry
         }
     }
 
-    /// <summary>In order of topic ids.</summary>
+    /// <summary>Returns the topics with a replica on the node, sorted by topic id.</summary>
     public IEnumerable<TopicImage> On(NodeId node) =>
         ByHost.TryGetValue(node, out ImmutableSortedSet<TopicId>? topics) ? topics.Select(id => ById[id]) : [];
 
     public bool IsHost(NodeId node) => ByHost.ContainsKey(node);
 
-    /// <summary>A new topic, or a restored one, whose replicas may be on their way.</summary>
+    /// <summary>Adds a new or restored topic. A restored topic may have reassignments in progress.</summary>
     public TopicRegistry Add(TopicImage topic)
     {
         ImmutableSortedSet<TopicPartition> reassigning = Reassigning.Union(Moving(topic));
@@ -136,8 +140,8 @@ internal sealed class TopicRegistry
         };
     }
 
-    /// <summary>The same topic in another state.</summary>
-    /// <param name="changed">Those of its partitions whose replicas may have changed.</param>
+    /// <summary>Returns the registry with an existing topic updated.</summary>
+    /// <param name="changed">The partitions whose replicas may have changed.</param>
     public TopicRegistry Replace(TopicImage after, IReadOnlyList<PartitionImage> changed)
     {
         TopicImage before = ById[after.Id];
@@ -184,7 +188,7 @@ internal sealed class TopicRegistry
         };
     }
 
-    /// <summary>A topic that is not here any more will not come back.</summary>
+    /// <summary>Records the permanent deletion of a topic that has already been removed.</summary>
     public TopicRegistry Forget(TopicId topic, long version)
     {
         ImmutableSortedSet<TopicId> deleted = Deleted.Add(topic);
@@ -237,7 +241,7 @@ internal sealed class TopicRegistry
         return byHost;
     }
 
-    /// <summary>Makes a registry of many topics at once, for a snapshot.</summary>
+    /// <summary>Builds a registry in bulk when a snapshot is loaded.</summary>
     public sealed class Builder
     {
         private readonly ImmutableSortedDictionary<string, TopicImage>.Builder byName = Empty.ByName.ToBuilder();
@@ -250,7 +254,10 @@ internal sealed class TopicRegistry
         private readonly ImmutableSortedSet<TopicVersion>.Builder deletedInOrder = Empty.DeletedInOrder.ToBuilder();
         private int partitionCount;
 
-        /// <summary>False when the id or the name in any spelling is taken, or there are too many partitions; then the builder is spoiled.</summary>
+        /// <summary>
+        /// Adds a topic. Returns false, leaving the builder unusable, if the id or case-insensitive name is taken or there are too many
+        /// partitions.
+        /// </summary>
         public bool TryAdd(TopicImage topic)
         {
             partitionCount += topic.Partitions.Count;
@@ -279,7 +286,9 @@ internal sealed class TopicRegistry
                 && spellings.TryAdd(topic.Name, topic.Name);
         }
 
-        /// <summary>Oldest first. False when the id is there already, out of order, or there are too many.</summary>
+        /// <summary>
+        /// Adds a deleted id; call it oldest first. Returns false if the id is duplicated or out of order, or if there are too many.
+        /// </summary>
         public bool TryAddDeleted(TopicVersion topic)
         {
             bool isInOrder = deletedInOrder.Count == 0 || deletedInOrder.Max.CompareTo(topic) < 0;
@@ -287,7 +296,9 @@ internal sealed class TopicRegistry
             return isInOrder && !byId.ContainsKey(topic.Id) && deleted.Add(topic.Id) && deleted.Count <= MaxDeleted;
         }
 
-        /// <param name="reassignmentTotal">At least as many as are under way, 0 when none is; else null is returned.</param>
+        /// <param name="reassignmentTotal">
+        /// At least the number of running reassignments, and 0 if there are none. Otherwise the method returns null.
+        /// </param>
         public TopicRegistry? Build(int reassignmentTotal) => reassignmentTotal < reassigning.Count || (reassigning.Count == 0 && reassignmentTotal != 0)
             ? null
             : new TopicRegistry

@@ -5,24 +5,26 @@ namespace GoQueue.Metadata.Topics;
 /// <summary>Per-topic configuration. Every setting can change while the topic is in use.</summary>
 public sealed record TopicSettings
 {
-    /// <summary>Twice so many fit a partition while it is reassigned.</summary>
+    /// <summary>The maximum replication factor. A partition may have twice as many replicas during a reassignment.</summary>
     public const int MaxReplicationFactor = PartitionImage.MaxReplicas / 2;
 
-    /// <summary>Most that <see cref="MaxMessageBytes"/> may be. Whatever carries batches (peer frames, forwarding, gRPC) has room for one of these.</summary>
+    /// <summary>
+    /// The upper bound for <see cref="MaxMessageBytes"/>. Every transport (peer frames, forwarding, gRPC) can carry a batch of this size.
+    /// </summary>
     public const int LargestMessageBytes = 64 << 20;
 
-    /// <summary>Longest that a message may be leased, or rest after a failure: 12 hours, ms.</summary>
+    /// <summary>The maximum lease or retry backoff: 12 hours, in ms.</summary>
     public const int LongestLeaseMillis = 12 * 60 * 60 * 1000;
 
-    /// <summary>Longest that message ids may be remembered: 30 days, ms.</summary>
+    /// <summary>The maximum deduplication window: 30 days, in ms.</summary>
     public const long LongestDeduplicationMillis = 30L * 24 * 60 * 60 * 1000;
 
     public static readonly TopicSettings Default = new();
 
-    /// <summary>Keep records at least this long, ms; -1 for ever. Default 7 days. At least 1 s.</summary>
+    /// <summary>The minimum time to keep records, in ms; -1 for unlimited. Default 7 days; at least 1 s.</summary>
     public long RetentionMillis { get; init; } = 7L * 24 * 60 * 60 * 1000;
 
-    /// <summary>Keep at most about this much per partition; -1 no limit. Default -1. At least 1 MiB.</summary>
+    /// <summary>The approximate maximum size per partition; -1 for unlimited. Default -1; at least 1 MiB.</summary>
     public long RetentionBytes { get; init; } = -1;
 
     /// <summary>A segment is closed when it would grow beyond this. Default 64 MiB; 1 MiB to 1 GiB.</summary>
@@ -42,71 +44,81 @@ public sealed record TopicSettings
     public long FlushIntervalMillis { get; init; } = 1000;
 
     /// <summary>
-    /// Replicas that each partition is meant to have; 1 to <see cref="MaxReplicationFactor"/>. Used when partitions are placed: a change takes effect
-    /// with the next reassignment. Default here 1, as in data of version 1; a new topic gets min(3, nodes) unless told otherwise.
+    /// The target number of replicas per partition, 1 to <see cref="MaxReplicationFactor"/>. It is used for placement, so a change takes
+    /// effect with the next reassignment. This property defaults to 1, as in version 1 data; a new topic defaults to min(3, nodes).
     /// </summary>
     public int ReplicationFactor { get; init; } = 1;
 
     /// <summary>
-    /// In-sync replicas below which nothing is committed and acks=all is refused (R2); 1 to the replicas there are. A change clears every ELR (L4).
-    /// A new topic gets 2 with three replicas or more, else 1.
+    /// The minimum ISR size, from 1 to the replica count. Below it, nothing is committed and acks=all is rejected (R2). A change clears
+    /// every ELR (L4). A new topic defaults to 2 with three or more replicas, and otherwise to 1.
     /// </summary>
     public int MinInSyncReplicas { get; init; } = 1;
 
     /// <summary>Whether a replica that may lack acknowledged records may lead when no other can (L5). Default no.</summary>
     public bool UncleanLeaderElection { get; init; }
 
-    /// <summary>Deliveries to one group that may fail before a message is given up. Default 3; 1 to 1000.</summary>
+    /// <summary>
+    /// The number of failed deliveries to one group after which a message is dead-lettered or dropped. Default 3; 1 to 1000.
+    /// </summary>
     public int MaxAttempts { get; init; } = 3;
 
-    /// <summary>How long a polled message is leased unless the poll says otherwise, ms. Default 30,000; 1 to <see cref="LongestLeaseMillis"/>.</summary>
+    /// <summary>
+    /// The visibility timeout in ms: the lease duration unless a poll overrides it. Default 30,000; 1 to <see cref="LongestLeaseMillis"/>.
+    /// </summary>
     public int VisibilityMillis { get; init; } = 30_000;
 
-    /// <summary>Rest of a message after its first failure, ms; grows with each further one, up to a minute. Default 1000; 0 to <see cref="LongestLeaseMillis"/>.</summary>
+    /// <summary>
+    /// The backoff after a message's first failure, in ms. It grows with each further failure, up to a minute. Default 1000; 0 to
+    /// <see cref="LongestLeaseMillis"/>.
+    /// </summary>
     public int RetryBackoffMillis { get; init; } = 1000;
 
     public RetryBackoffType RetryBackoffType { get; init; } = RetryBackoffType.Exponential;
 
-    /// <summary>Whether a message that is given up is kept in the dead-letter topic. Default yes.</summary>
+    /// <summary>Whether a message that has finally failed is moved to the dead-letter topic. Default true.</summary>
     public bool DeadLetter { get; init; } = true;
 
-    /// <summary>Whether that is also done with messages that outlived their time to live before a group got them. Default no: nobody wants them any more.</summary>
+    /// <summary>
+    /// Whether messages whose TTL expires before a group receives them are also dead-lettered. Default false, because they are normally
+    /// obsolete.
+    /// </summary>
     public bool DeadLetterExpired { get; init; }
 
-    /// <summary>Whose clock the timestamps of messages come from. Retention goes by arrival either way.</summary>
+    /// <summary>The source of message timestamps. Retention always uses the arrival time.</summary>
     public TimestampType TimestampType { get; init; } = TimestampType.Create;
 
     /// <summary>
-    /// How far the timestamps that producers give may be from the leader's clock, before or after, ms; others are refused. -1 for any, the default: data of long ago may be
-    /// published. At least 1 s.
+    /// The maximum difference between a producer's timestamp and the leader's clock, in ms; at least 1 s. Messages outside it are rejected.
+    /// The default, -1, accepts any timestamp, so that historical data can be published.
     /// </summary>
     public long TimestampDifferenceMillis { get; init; } = -1;
 
     /// <summary>
-    /// How long the ids of messages are remembered, so that repeats are recognised, ms. 0 for not at all; else 1 s to <see cref="LongestDeduplicationMillis"/>. Default 10 minutes: longer than clients
-    /// repeat a request, and nothing for messages without an id.
+    /// How long message ids are remembered for deduplication, in ms: 0 to disable, or 1 s to <see cref="LongestDeduplicationMillis"/>. The
+    /// default of 10 minutes outlasts client retries. Messages without an id cost nothing.
     /// </summary>
     public long DeduplicationWindowMillis { get; init; } = 10 * 60 * 1000;
 
-    /// <summary>How queues share deliveries out between priorities. Default 50/25/15/7/3.</summary>
+    /// <summary>How queues divide deliveries among priorities. Default 50/25/15/7/3.</summary>
     public LaneWeights PriorityWeights { get; init; } = LaneWeights.Default;
 
-    /// <summary>What those weights are shares of.</summary>
+    /// <summary>The unit that the priority weights apply to.</summary>
     public PriorityUnit PriorityUnit { get; init; } = PriorityUnit.Bytes;
 
-    /// <summary>Whether messages have to fit a schema of the registry. Default no.</summary>
+    /// <summary>Whether messages are validated against a registered schema. Default off.</summary>
     public SchemaValidation SchemaValidation { get; init; } = SchemaValidation.Off;
 
     /// <summary>The subject under which the schema of a validated message must be registered. Default: any.</summary>
     public SchemaSubject SchemaSubject { get; init; }
 
-    /// <summary>How keys are placed. Default: by ranges of hashes.</summary>
+    /// <summary>How keys map to partitions. Default: by hash range.</summary>
     public Partitioner Partitioner { get; init; } = Partitioner.Ranges;
 
-    /// <summary>The messages whose life is recorded. Default: those that fail.</summary>
+    /// <summary>Which messages are traced. Default: those that fail.</summary>
     public TraceSampling Tracing { get; init; } = TraceSampling.Failures;
 
-    /// <summary>Null when every setting is inside its bounds, else the refusal, which names all offenders.</summary>
+    /// <summary>Returns null if all settings are in range, or else an error that lists every invalid setting.</summary>
     public Error? Validate()
     {
         List<string> wrong = [];

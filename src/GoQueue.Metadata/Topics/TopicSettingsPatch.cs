@@ -5,7 +5,7 @@ public sealed record TopicSettingsPatch
 {
     public static readonly TopicSettingsPatch Nothing = new();
 
-    /// <summary>What holds where this one says nothing.</summary>
+    /// <summary>A fallback patch for the settings that this one leaves unset.</summary>
     public TopicSettingsPatch? Below { get; init; }
 
     public long? RetentionMillis { get; init; }

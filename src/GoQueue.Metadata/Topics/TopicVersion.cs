@@ -2,7 +2,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Metadata.Topics;
 
-/// <summary>A topic and the image version that something happened to it with; ordered by the version.</summary>
+/// <summary>A topic id and the image version of a change to it; sorted by version.</summary>
 internal readonly record struct TopicVersion(long Version, TopicId Id) : IComparable<TopicVersion>
 {
     public int CompareTo(TopicVersion other)

@@ -5,10 +5,11 @@ using GoQueue.Core;
 namespace GoQueue.Metadata.Topics;
 
 /// <summary>
-/// The messages of a topic whose life is recorded, beside those that fail, which always are. As text <c>failures</c>, <c>1%</c>, <c>flagged</c> or <c>flagged+1%</c>.
+/// Selects the messages of a topic to trace in addition to failed ones, which are always traced. Written as <c>failures</c>, <c>1%</c>,
+/// <c>flagged</c> or <c>flagged+1%</c>.
 /// </summary>
-/// <param name="Millionths">Share of all messages.</param>
-/// <param name="IsFlagged">Also those whose producer records their trace: it says so in their traceparent.</param>
+/// <param name="Millionths">The sampling rate, in millionths of all messages.</param>
+/// <param name="IsFlagged">Also traces messages whose <c>traceparent</c> has the sampled flag.</param>
 public readonly record struct TraceSampling(int Millionths, bool IsFlagged)
 {
     public const int All = 1_000_000;
@@ -19,15 +20,15 @@ public readonly record struct TraceSampling(int Millionths, bool IsFlagged)
     private const string FailuresWord = "failures";
     private const string FlaggedWord = "flagged";
 
-    /// <summary>Only what fails.</summary>
+    /// <summary>Traces only failed messages.</summary>
     public static TraceSampling Failures => default;
 
-    /// <summary>Whether anything is recorded of messages that do not fail.</summary>
+    /// <summary>True if any messages other than failed ones are traced.</summary>
     public bool IsOn => Millionths > 0 || IsFlagged;
 
     public bool IsValid => Millionths is >= 0 and <= All;
 
-    /// <summary>False when it makes no sense; <see cref="Expected"/> says what does.</summary>
+    /// <summary>Parses a sampling setting in the format that <see cref="Expected"/> describes.</summary>
     public static bool TryParse([NotNullWhen(true)] string? text, out TraceSampling sampling)
     {
         sampling = default;
@@ -51,7 +52,9 @@ public readonly record struct TraceSampling(int Millionths, bool IsFlagged)
         return true;
     }
 
-    /// <summary>Whether a message is in the share. Every node decides the same, and reads nothing for it.</summary>
+    /// <summary>
+    /// Returns true if the message is sampled. Depends only on the offset, so all nodes agree without reading the message.
+    /// </summary>
     public bool Picks(Offset offset)
     {
         if (Millionths is 0 or All)
@@ -59,13 +62,16 @@ public readonly record struct TraceSampling(int Millionths, bool IsFlagged)
             return Millionths == All;
         }
 
-        ulong mixed = unchecked((ulong)offset.Value * 0x9E3779B97F4A7C15); // neighbours lie far apart, and no period of the producer meets one of ours
+        // Scatters adjacent offsets, so that periodic producer patterns do not bias the sample.
+        ulong mixed = unchecked((ulong)offset.Value * 0x9E3779B97F4A7C15);
         mixed = unchecked((mixed ^ (mixed >> 32)) * 0xD6E8FEB86659FD93);
         return (mixed ^ (mixed >> 32)) % All < (ulong)Millionths;
     }
 
-    /// <summary>The first of so many neighbouring messages that is in the share, counted from <paramref name="first"/>; -1 without one.</summary>
-    /// <param name="from">Those before it are passed over.</param>
+    /// <summary>
+    /// Returns the index, relative to <paramref name="first"/>, of the next sampled message in a consecutive range; -1 if there is none.
+    /// </summary>
+    /// <param name="from">The index at which to start searching.</param>
     public int NextPicked(Offset first, int from, int count)
     {
         for (int i = from; i < count; i++)

@@ -1,17 +1,22 @@
 namespace GoQueue.Metadata.Transactions;
 
-/// <summary>What the identity is good for that a client keeps over its transactions, as Kafka's clients before version 4 do (ADR 0043). Numbers are part of formats.</summary>
+/// <summary>
+/// The state of a producer id and epoch that a client keeps across transactions, as Kafka clients before version 4 do (ADR 0043). The
+/// numbers are part of the formats.
+/// </summary>
 public enum KeptIdentity
 {
-    /// <summary>The client names each transaction by its own epoch.</summary>
+    /// <summary>The client uses a new epoch for each transaction.</summary>
     None = 0,
 
-    /// <summary>It names the transaction that is open.</summary>
+    /// <summary>The identity refers to the current transaction.</summary>
     Valid = 1,
 
-    /// <summary>Its transaction was ended by others, or the epochs are used up: the client can only begin anew with it.</summary>
+    /// <summary>
+    /// The transaction was ended by another party, or the epochs are exhausted. The client can use the identity only to reinitialize.
+    /// </summary>
     Over = 2,
 
-    /// <summary>The client began anew with it, and may have to ask for the answer again.</summary>
+    /// <summary>The client has reinitialized with this identity, and may retry that request if the response was lost.</summary>
     Exchanged = 3,
 }

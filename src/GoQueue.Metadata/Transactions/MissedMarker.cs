@@ -2,12 +2,16 @@ using GoQueue.Core;
 
 namespace GoQueue.Metadata.Transactions;
 
-/// <summary>The end of a transaction that a partition has not heard of, because its topic was deleted then. It is told when the topic is restored.</summary>
-/// <param name="Markers">As of the markers in the other partitions: the epoch above that of the transaction.</param>
-/// <param name="KeepsSequence">The producer does not begin again at sequence 0.</param>
+/// <summary>
+/// A transaction marker that a partition missed because its topic was soft-deleted. It is written when the topic is restored.
+/// </summary>
+/// <param name="Markers">
+/// The producer id and epoch of the markers in the other partitions. The epoch is one above the transaction's.
+/// </param>
+/// <param name="KeepsSequence">True if the producer does not restart its sequence numbers at 0.</param>
 public readonly record struct MissedMarker(TopicPartition Partition, TransactionId Markers, bool IsCommit, bool KeepsSequence) : IComparable<MissedMarker>
 {
-    /// <summary>Those of one producer in the order in which they were decided.</summary>
+    /// <summary>Sorts by partition and producer, then in the order in which the transactions ended.</summary>
     public int CompareTo(MissedMarker other)
     {
         int order = Partition.CompareTo(other.Partition);

@@ -1,23 +1,23 @@
 namespace GoQueue.Metadata.Transactions;
 
-/// <summary>How a transaction ended: one commit and, by who wanted it, four aborts. Numbers are part of formats.</summary>
+/// <summary>How a transaction ended: by a commit, or by an abort with its cause. The numbers are part of the formats.</summary>
 public enum TransactionEnd
 {
     None = 0,
     Committed = 1,
 
-    /// <summary>Its client asked for it.</summary>
+    /// <summary>The client aborted the transaction.</summary>
     Aborted = 2,
 
-    /// <summary>It was open for longer than its time-out.</summary>
+    /// <summary>The transaction exceeded its timeout.</summary>
     TimedOut = 3,
 
     /// <summary>A newer client began with the same transactional id.</summary>
     Replaced = 4,
 
-    /// <summary>An operator ended it.</summary>
+    /// <summary>An operator aborted the transaction.</summary>
     Cancelled = 5,
 
-    /// <summary>It was to go on, and nothing came.</summary>
+    /// <summary>The transaction was opened automatically after the previous one and expired unused.</summary>
     Lapsed = 6,
 }

@@ -2,7 +2,9 @@ using GoQueue.Core;
 
 namespace GoQueue.Metadata.Transactions;
 
-/// <summary>Names one transaction for ever: every end raises the epoch, so whatever arrives late can be told from what is new (T2).</summary>
+/// <summary>
+/// Uniquely identifies a transaction. Ending a transaction increments the epoch, so late requests can be distinguished from new ones (T2).
+/// </summary>
 public readonly record struct TransactionId(ProducerId Producer, short Epoch)
 {
     public static readonly TransactionId None = new(ProducerId.None, -1);

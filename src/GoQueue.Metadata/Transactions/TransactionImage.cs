@@ -3,24 +3,26 @@ using GoQueue.Metadata.Tenants;
 
 namespace GoQueue.Metadata.Transactions;
 
-/// <summary>A transactional id and its transaction, as the metadata log knows it. Immutable.</summary>
+/// <summary>The metadata of a transactional id and its transaction. Immutable.</summary>
 /// <remarks>
 /// <code>
 /// Empty      --begin, register--> Ongoing
-/// Ongoing    --commit-----------> Committing (Empty at once when it has no partition)
-/// Ongoing    --abort------------> Aborting   (the same)
-/// Committing, Aborting --complete--> Empty, or Ready when the client goes on
-/// Ready      --register---------> Ongoing    (its leader says so a moment after the first write)
+/// Ongoing    --commit-----------> Committing (directly to Empty if it has no partitions)
+/// Ongoing    --abort------------> Aborting   (likewise)
+/// Committing, Aborting --complete--> Empty, or Ready if the client continues on the same partitions
+/// Ready      --register---------> Ongoing    (a partition leader registers shortly after the first write)
 /// Ready      --commit, abort----> Committing, Aborting
 /// </code>
-/// Every end raises the epoch, and so does a client that begins anew. <see cref="TransactionRules"/> writes every next state.
+/// Ending a transaction and reinitializing a client both increment the epoch. <see cref="TransactionRules"/> performs all transitions.
 /// </remarks>
 public sealed record TransactionImage
 {
-    /// <summary>In one transaction.</summary>
+    /// <summary>The maximum number of partitions in one transaction.</summary>
     public const int MaxPartitions = 10_000;
 
-    /// <summary>The first epoch that no transaction has: it only fences the one before, and the next transaction has a new producer id (T3).</summary>
+    /// <summary>
+    /// The final epoch, which no transaction uses. It only fences the previous epoch; the next transaction gets a new producer id (T3).
+    /// </summary>
     public const short LastEpoch = short.MaxValue;
 
     public const int MaxHostLength = 253;
@@ -29,51 +31,60 @@ public sealed record TransactionImage
 
     public const int MaxTimeoutMillis = 15 * 60 * 1000;
 
-    /// <summary>The transactional id: whoever begins with the same one fences who had it before.</summary>
+    /// <summary>The transactional id. A client that begins with it fences the previous producer.</summary>
     public required string Name { get; init; }
 
     public required ProducerId ProducerId { get; init; }
 
-    /// <summary>Of the open transaction; else of the next one, and of the markers of the one that is being ended.</summary>
+    /// <summary>
+    /// The epoch of the ongoing transaction. Otherwise the epoch of the next one, which the markers of an ending transaction also carry.
+    /// </summary>
     public required short Epoch { get; init; }
 
     public required int TimeoutMillis { get; init; }
 
     public TransactionState State { get; init; }
 
-    /// <summary>Those that the transaction wrote to or may write to without asking, in order; of one that is being ended, those that are to know how.</summary>
+    /// <summary>The registered partitions, sorted. For an ending transaction, the partitions that need a marker.</summary>
     public IReadOnlyList<TopicPartition> Partitions { get; init; } = [];
 
-    /// <summary>Of one that is being ended: the next may write to the same partitions without asking (T4). They stay here until that has ended, so whatever a leader takes gets its marker.</summary>
+    /// <summary>
+    /// For an ending transaction, true if the next one may write to the same partitions without registering them (T4). They stay registered
+    /// until it ends, so every write that a leader accepts gets a marker.
+    /// </summary>
     public bool GoesOn { get; init; }
 
-    /// <summary>None while no transaction is open or being ended.</summary>
+    /// <summary>The start time; None if no transaction is open or ending.</summary>
     public UnixMillis StartedAt { get; init; } = UnixMillis.None;
 
-    /// <summary>When the producer of the open transaction was last heard of; none when it sends no heartbeats, and nobody expects them.</summary>
+    /// <summary>
+    /// The producer's last heartbeat in the open transaction. None if it sends no heartbeats, in which case none are expected.
+    /// </summary>
     public UnixMillis HeardAt { get; init; } = UnixMillis.None;
 
-    /// <summary>Where the client runs that began; empty when nobody knows.</summary>
+    /// <summary>The host of the client that began the transaction; empty if unknown.</summary>
     public string ClientHost { get; init; } = string.Empty;
 
-    /// <summary>Whose client began last with the transactional id.</summary>
+    /// <summary>The user and client that last began with this transactional id.</summary>
     public Creator Creator { get; init; } = Creator.None;
 
-    /// <summary>When it last changed, by the clock of who wanted it.</summary>
+    /// <summary>The time of the last change, on the proposer's clock.</summary>
     public required UnixMillis LastUsed { get; init; }
 
     /// <summary>One more than the log position of its last change.</summary>
     public required long Version { get; init; }
 
-    /// <summary>The producer id that follows when the markers of the last epoch are written (T3); else none.</summary>
+    /// <summary>The producer id that takes over once the final epoch's markers are written (T3); otherwise None.</summary>
     public ProducerId Successor { get; init; } = ProducerId.None;
 
-    /// <summary>The transaction that ended last, and how: repeating the same end is answered like the first time.</summary>
+    /// <summary>The last transaction that ended, so that a retried commit or abort gets the original response.</summary>
     public TransactionId Ended { get; init; } = TransactionId.None;
 
     public TransactionEnd EndedAs { get; init; }
 
-    /// <summary>The identity that a client goes on with whatever the epoch is; none for others.</summary>
+    /// <summary>
+    /// The producer id and epoch that the client keeps using although the real epoch advances. None for clients that track the epoch.
+    /// </summary>
     public TransactionId Kept { get; init; } = TransactionId.None;
 
     public KeptIdentity KeptAs { get; init; }
@@ -87,16 +98,21 @@ public sealed record TransactionImage
 
     public bool IsRegistered(TopicPartition partition) => PlaceOf(partition) >= 0;
 
-    /// <summary>Whether the partition will get the marker of that transaction, so that its leader need not ask.</summary>
+    /// <summary>Returns true if the partition is sure to get this transaction's marker, so its leader need not register it.</summary>
     public bool MayWrite(TransactionId id, TopicPartition partition) => id == Current && (GoesOn || State is TransactionState.Ongoing or TransactionState.Ready) && IsRegistered(partition);
 
-    /// <summary>Which transaction a client means that keeps its identity. One that does not keep it means what it says.</summary>
+    /// <summary>
+    /// Maps an identity that the client keeps across transactions to the current transaction. Returns any other id unchanged.
+    /// </summary>
     public TransactionId MeantBy(TransactionId client) => KeptAs == KeptIdentity.Valid && client == Kept ? Current : client;
 
-    /// <summary>Whether who has this identity was the last to begin, and may exchange it.</summary>
+    /// <summary>Returns true if the identity belongs to the latest producer, which may exchange it for a new one.</summary>
     public bool MayExchange(TransactionId client) => client == Current || (KeptAs != KeptIdentity.None && client == Kept);
 
-    /// <summary>Codes: TransactionEnded, InvalidProducerEpoch (fenced), ConcurrentTransactions, UnknownTransaction.</summary>
+    /// <summary>
+    /// Returns null if the transaction id is usable. Errors: <c>TransactionEnded</c>, <c>InvalidProducerEpoch</c> (fenced),
+    /// <c>ConcurrentTransactions</c>, <c>UnknownTransaction</c>.
+    /// </summary>
     public Error? RefuseUse(TransactionId id)
     {
         if (id == Current)
@@ -122,7 +138,7 @@ public sealed record TransactionImage
 
     internal static bool IsHost(string host) => host.Length <= MaxHostLength && host.AsSpan().IndexOfAnyExceptInRange(' ', '~') < 0;
 
-    /// <summary>What <see cref="TransactionRules"/> keeps true of every transaction; for what a snapshot says.</summary>
+    /// <summary>Checks a transaction from a snapshot against the invariants that <see cref="TransactionRules"/> maintains.</summary>
     internal bool Fits(ProducerId nextProducerId)
     {
         bool isLast = Epoch == LastEpoch;

@@ -2,17 +2,17 @@ using GoQueue.Core;
 
 namespace GoQueue.Metadata.Transactions;
 
-/// <summary>The rule for transactional ids: 1 to 249 printable ASCII characters, without spaces at the ends. Case counts.</summary>
+/// <summary>Validates transactional ids: 1 to 249 printable ASCII characters, case-sensitive, without leading or trailing spaces.</summary>
 public static class TransactionName
 {
     public const int MaxLength = 249;
 
-    /// <summary>Ids of transactions that brokers make themselves begin so, and no others.</summary>
+    /// <summary>The prefix reserved for the brokers' internal transactions.</summary>
     public const string OwnPrefix = "goqueue.";
 
     public static bool IsOwn(string name) => name.StartsWith(OwnPrefix, StringComparison.Ordinal);
 
-    /// <summary>Null when the id is fine, else the refusal.</summary>
+    /// <summary>Returns null if the id is valid, or else the error.</summary>
     public static Error? Validate(string? name)
     {
         string? fault = name switch

@@ -4,10 +4,13 @@ using GoQueue.Core;
 
 namespace GoQueue.Metadata.Transactions;
 
-/// <summary>The transactional ids of an image: persistent trees by name and by producer id, the open ones, those that wait for their next transaction, and the idle ones by last change. Immutable.</summary>
+/// <summary>
+/// The transactional ids of an image, in persistent trees by name and by producer id. Also indexes the open ids, the ready ids, and the
+/// idle ids by last change. Immutable.
+/// </summary>
 public sealed class TransactionRegistry
 {
-    /// <summary>Of transactional ids. When they are reached, a new one takes the place of the one that is idle for the longest.</summary>
+    /// <summary>The maximum number of transactional ids. At the limit, a new id evicts the one that has been idle longest.</summary>
     public const int MaxCount = 100_000;
 
     internal static readonly TransactionRegistry Empty = new(
@@ -42,34 +45,34 @@ public sealed class TransactionRegistry
     /// <summary>Transactions that are open or being ended.</summary>
     public int OpenCount => open.Count;
 
-    /// <summary>Open, or about to be.</summary>
+    /// <summary>The number of open and ready transactions.</summary>
     public int BusyCount => open.Count + ready.Count;
 
     public bool HasReady => ready.Count > 0;
 
-    /// <summary>In ordinal order of their transactional ids.</summary>
+    /// <summary>All entries, in ordinal order of their transactional ids.</summary>
     public IEnumerable<TransactionImage> All => byName.Values;
 
-    /// <summary>Those that are open or being ended, in the same order.</summary>
+    /// <summary>The ongoing and ending transactions, in ordinal order of their transactional ids.</summary>
     public IEnumerable<TransactionImage> Open => open.Select(name => byName[name]);
 
-    /// <summary>Those whose next transaction may begin without anybody being asked, in the same order.</summary>
+    /// <summary>The entries whose next transaction may start without registration, in ordinal order of their transactional ids.</summary>
     public IEnumerable<TransactionImage> Ready => ready.Select(name => byName[name]);
 
-    /// <summary>The others, idle for the longest first.</summary>
+    /// <summary>The idle entries, longest idle first.</summary>
     public IEnumerable<TransactionImage> Idle => idle.Select(entry => byName[names[entry.Producer]]);
 
-    /// <summary>By transactional id; case counts.</summary>
+    /// <summary>Finds an entry by its case-sensitive transactional id.</summary>
     public bool TryGet(string name, [MaybeNullWhen(false)] out TransactionImage transaction) => byName.TryGetValue(name, out transaction);
 
-    /// <summary>By its producer id, or the one that is to follow it.</summary>
+    /// <summary>Finds an entry by its current or successor producer id.</summary>
     public bool TryGet(ProducerId producer, [MaybeNullWhen(false)] out TransactionImage transaction)
     {
         transaction = null;
         return names.TryGetValue(producer, out string? name) && byName.TryGetValue(name, out transaction);
     }
 
-    /// <summary>Makes the next registry: what one command changes is copied once.</summary>
+    /// <summary>Builds the next registry, copying the parts that one command changes only once.</summary>
     internal sealed class Builder(TransactionRegistry from)
     {
         private readonly ImmutableSortedDictionary<string, TransactionImage>.Builder byName = from.byName.ToBuilder();
@@ -93,7 +96,7 @@ public sealed class TransactionRegistry
             return names.TryGetValue(producer, out string? name) && byName.TryGetValue(name, out transaction);
         }
 
-        /// <summary>Adds it, or puts it in the place of the one with the same name.</summary>
+        /// <summary>Adds or replaces the entry for a transactional id.</summary>
         public void Put(TransactionImage after)
         {
             byName.TryGetValue(after.Name, out TransactionImage? before);
@@ -123,7 +126,7 @@ public sealed class TransactionRegistry
             byName[after.Name] = after;
         }
 
-        /// <summary>An idle one.</summary>
+        /// <summary>Removes an idle transactional id.</summary>
         public void Remove(TransactionImage transaction)
         {
             Forget(transaction);

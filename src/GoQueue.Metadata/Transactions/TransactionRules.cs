@@ -5,22 +5,24 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Metadata.Transactions;
 
-/// <summary>How transactions get from one state to the next: the changes of one command, one after the other, each applied or refused by itself.</summary>
+/// <summary>
+/// The state transitions of transactions. Processes one command's changes in order, applying or rejecting each individually.
+/// </summary>
 internal sealed class TransactionRules(TransactionRegistry before, ProducerId firstFree, UnixMillis at, long version, DeletedTopics deleted)
 {
     private readonly TransactionRegistry.Builder transactions = new(before);
 
-    /// <summary>The first producer id that was never given out.</summary>
+    /// <summary>The next unallocated producer id.</summary>
     public ProducerId NextProducerId { get; private set; } = firstFree;
 
     public bool HasChanged { get; private set; }
 
-    /// <summary>Partitions that will have to be told how a transaction ended, because their topics are deleted now.</summary>
+    /// <summary>The markers to write later, because their topics are currently soft-deleted.</summary>
     public List<MissedMarker> Missed { get; } = [];
 
     public TransactionRegistry Build() => transactions.Build();
 
-    /// <summary>The state after the change, or as it is when the same was done before; or why it does not fit.</summary>
+    /// <summary>Returns the state after the change, the unchanged state for a retry, or an error.</summary>
     public Result<TransactionImage> Apply(TransactionChange change) => change switch
     {
         TransactionChange.Begin begin => Begin(begin),
@@ -32,7 +34,9 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
         _ => throw new InvariantViolationException($"change {change.GetType().Name} of a transaction has no rule"),
     };
 
-    /// <summary>The transactional id that has no transaction yet and gets one by the change, and who begins; null when the change opens none.</summary>
+    /// <summary>
+    /// Returns the transactional id and creator if the change opens a transaction for an id that has none; otherwise null.
+    /// </summary>
     public (string Name, Creator Creator)? OpenedBy(TransactionChange change) => change switch
     {
         TransactionChange.Begin begin => transactions.TryGet(begin.Name, out TransactionImage? known) && known.State != TransactionState.Empty ? null : (begin.Name, begin.Creator),
@@ -40,7 +44,7 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
         _ => null,
     };
 
-    /// <summary>How many of these have a transaction.</summary>
+    /// <summary>Counts the open and ready transactions that match the predicate.</summary>
     public int CountOpen(Func<TransactionImage, bool> isCounted) => transactions.Busy.Count(isCounted);
 
     private Result<TransactionImage> Begin(TransactionChange.Begin begin)
@@ -107,7 +111,8 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
                 + $"identity is {known.KeptAs}");
         }
 
-        known = known.KeptAs == KeptIdentity.Exchanged ? Kept(known, TransactionId.None, default) : known; // the client has the answer
+        // The client has evidently received the response.
+        known = known.KeptAs == KeptIdentity.Exchanged ? Kept(known, TransactionId.None, default) : known;
         List<TopicPartition> added = [.. register.Partitions.Where(partition => !known.IsRegistered(partition))];
         if (added.Count == 0 && known.State == TransactionState.Ongoing)
         {
@@ -135,7 +140,7 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
 
         if (end.Id == known.Ended && end.How == TransactionEnd.Committed == (known.EndedAs == TransactionEnd.Committed) && known.EndedAs != TransactionEnd.Replaced)
         {
-            return known; // the same once more
+            return known; // A retry.
         }
 
         if (known.RefuseUse(end.Id) is { } refused)
@@ -166,7 +171,7 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
             });
     }
 
-    /// <summary>Every partition has its marker: the next transaction may write.</summary>
+    /// <summary>Completes a transaction after every partition has its marker, so that the next one may write.</summary>
     private Result<TransactionImage> Complete(TransactionId markers)
     {
         if (!Find(markers).TryGet(out TransactionImage? known, out Error unknown))
@@ -226,7 +231,10 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
         : new Error(ErrorCode.UnknownTransaction,
             $"no transactional id has the producer id {id.Producer}; the id was never issued or has expired");
 
-    /// <summary>The client goes on, asked for an end like any other, or finds out that others have ended its transaction.</summary>
+    /// <summary>
+    /// Updates the client's kept identity when a transaction ends. It stays valid on request, is cleared by an ordinary commit or abort,
+    /// and expires if another party ended the transaction.
+    /// </summary>
     private static TransactionImage KeptBeyond(TransactionImage known, TransactionChange.End end, bool isOtherProducer)
     {
         TransactionId client = known.KeptAs == KeptIdentity.Valid ? known.Kept : end.Id;
@@ -237,7 +245,9 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
 
     private static TransactionImage Kept(TransactionImage known, TransactionId client, KeptIdentity good) => known with { Kept = client, KeptAs = client.IsNone ? KeptIdentity.None : good };
 
-    /// <summary>The same with the next epoch, or with another producer id when there is none; with no producer id when those are used up, too.</summary>
+    /// <summary>
+    /// Increments the epoch, or allocates a new producer id if the epochs are exhausted. The producer id is None if ids are exhausted too.
+    /// </summary>
     private TransactionImage Raised(TransactionImage known) => known.Epoch + 1 < TransactionImage.LastEpoch
         ? known with { Epoch = (short)(known.Epoch + 1) }
         : known with { ProducerId = TakeProducerId(), Epoch = 0 };

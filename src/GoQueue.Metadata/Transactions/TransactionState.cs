@@ -1,6 +1,6 @@
 namespace GoQueue.Metadata.Transactions;
 
-/// <summary>Where a transactional id stands. Numbers are part of formats.</summary>
+/// <summary>The state of a transactional id. The numbers are part of the formats.</summary>
 public enum TransactionState
 {
     /// <summary>No transaction is open.</summary>
@@ -8,12 +8,14 @@ public enum TransactionState
 
     Ongoing = 1,
 
-    /// <summary>It is committed for good; some partition may not know yet.</summary>
+    /// <summary>The commit is final, but some partitions may not have their marker yet.</summary>
     Committing = 2,
 
-    /// <summary>It is aborted for good; some partition may not know yet.</summary>
+    /// <summary>The abort is final, but some partitions may not have their marker yet.</summary>
     Aborting = 3,
 
-    /// <summary>The one before went on: the next may write to the same partitions without asking, and nobody has said yet that it does.</summary>
+    /// <summary>
+    /// The next transaction may write to the previous one's partitions without registering them, and no write has been reported yet.
+    /// </summary>
     Ready = 4,
 }

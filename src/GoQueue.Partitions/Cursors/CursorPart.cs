@@ -9,8 +9,8 @@ using GoQueue.Partitions.Transactions;
 namespace GoQueue.Partitions.Cursors;
 
 /// <summary>
-/// Where consumer groups stand in the partition: a start, what is settled behind it, and what has failed. Leases are not here: they are in the leader's memory, and a lost
-/// one means another delivery.
+/// Holds each consumer group's cursor: the committed offset, and the settled and failed ranges above it. Leases exist only in the leader's
+/// memory; losing one causes a redelivery.
 /// </summary>
 public sealed class CursorPart : IStatePart
 {
@@ -21,32 +21,34 @@ public sealed class CursorPart : IStatePart
     {
     }
 
-    /// <summary>Groups that have a place here.</summary>
+    /// <summary>The number of groups with a cursor.</summary>
     public int Count => cursors.Count;
 
     short IStatePart.Section => 2;
 
     short IStatePart.SectionVersion => CursorSection.Version;
 
-    /// <summary>Every group with its place. Inside turns only.</summary>
+    /// <summary>All groups and their cursors. Use only on the partition loop.</summary>
     public IReadOnlyCollection<KeyValuePair<GroupId, GroupCursor>> All => cursors;
 
     public bool TryGet(GroupId group, [MaybeNullWhen(false)] out GroupCursor cursor) => cursors.TryGetValue(group, out cursor);
 
-    /// <summary>Messages in <c>[from, to)</c>: offsets that hold no state record, and nothing of an aborted transaction (RC5). Those that compaction removed count as well.</summary>
+    /// <summary>
+    /// Counts the messages in <c>[from, to)</c>, excluding state records and aborted transactions (RC5). Compacted offsets are included.
+    /// </summary>
     public long CountMessages(Offset from, Offset to) => hidden.CountMessages(new OffsetRange(from, to));
 
-    /// <summary>The offset behind the last message before <paramref name="end"/>: state records between them are passed over.</summary>
+    /// <summary>Returns the offset after the last message before <paramref name="end"/>, skipping trailing state records.</summary>
     public Offset EndOfMessages(Offset end) => hidden.BeginBefore(end);
 
     /// <summary>Messages before <paramref name="end"/> that the group has not settled.</summary>
-    /// <param name="logStart">What is before it is gone and counts no more.</param>
+    /// <param name="logStart">Messages below this offset are deleted and not counted.</param>
     public long CountUnsettled(GroupCursor cursor, Offset logStart, Offset end)
     {
         long unsettled = CountMessages(cursor.Start, end) - cursor.MessagesAhead;
         for (int last = cursor.Ahead.Count - 1; last >= 0 && cursor.Ahead[last] is var range && range.End > end; last--)
         {
-            unsettled += CountMessages(Offset.Max(range.First, end), range.End); // counted as settled, and not asked for
+            unsettled += CountMessages(Offset.Max(range.First, end), range.End); // subtracted as settled, but beyond the end
         }
 
         if (logStart > cursor.Start)
@@ -59,29 +61,30 @@ public sealed class CursorPart : IStatePart
                     break;
                 }
 
-                unsettled += CountMessages(range.First, Offset.Min(Offset.Min(range.End, logStart), end)); // gone, but settled before
+                // both deleted and settled; do not subtract twice
+                unsettled += CountMessages(range.First, Offset.Min(Offset.Min(range.End, logStart), end));
             }
         }
 
         return Math.Max(0, unsettled);
     }
 
-    /// <summary>As <see cref="CountUnsettled(GroupCursor, Offset, Offset)"/>, of every group.</summary>
+    /// <summary>Like <see cref="CountUnsettled(GroupCursor, Offset, Offset)"/>, for every group.</summary>
     public (GroupId Group, long Messages)[] CountUnsettled(Offset logStart, Offset end) => [.. cursors.Select(one => (one.Key, CountUnsettled(one.Value, logStart, end)))];
 
-    /// <summary>Messages of a transaction that was aborted just now.</summary>
+    /// <summary>Hides the messages of a transaction that was just aborted.</summary>
     internal void Hide(IReadOnlyList<OffsetRange> messages)
     {
         hidden.Insert(messages);
 
-        // Nobody is given messages of an open transaction to settle, but the log may say anything.
+        // Messages of an open transaction are never delivered, but recount in case the log settles some anyway.
         foreach ((GroupId group, GroupCursor cursor) in cursors.Where(one => !one.Value.Ahead.IsEmpty && one.Value.Ahead.Max.End > messages[0].First).ToArray())
         {
             cursors[group] = cursor with { MessagesAhead = cursor.Ahead.Sum(hidden.CountMessages) };
         }
     }
 
-    /// <summary>Whether a record of a transaction speaks of the group.</summary>
+    /// <summary>Returns whether a transactional record refers to the group.</summary>
     internal static bool Concerns(in EnlistedRecord record, GroupId group)
     {
         FieldReader from = new(record.Value.Span);

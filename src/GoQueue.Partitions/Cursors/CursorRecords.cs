@@ -8,8 +8,8 @@ namespace GoQueue.Partitions.Cursors;
 /// <summary>The state records of consumer groups (docs/internals/state-records.md), each in a control batch of its own. The caller owns the reference.</summary>
 public static class CursorRecords
 {
-    /// <summary>The group reads here from now on, or under a newer assignment.</summary>
-    /// <param name="start">Where it begins if it has no place yet.</param>
+    /// <summary>Builds the record that opens a group's cursor or raises its assignment epoch.</summary>
+    /// <param name="start">The start offset if the group has no cursor yet.</param>
     public static SharedBuffer Opened(GroupId group, Offset start, int epoch, UnixMillis now)
     {
         ArrayBufferWriter<byte> value = Begin(group);
@@ -18,8 +18,10 @@ public static class CursorRecords
         return StateRecord.Write(StateRecordTypes.CursorOpened, now, value.WrittenSpan);
     }
 
-    /// <summary>Everything before the position is settled.</summary>
-    /// <param name="isReset">The group begins anew there, also further back: what it had settled behind is delivered again.</param>
+    /// <summary>Builds the record that settles all messages below an offset.</summary>
+    /// <param name="isReset">
+    /// Whether this is a reset, which may move backward. Messages settled after the offset are then redelivered.
+    /// </param>
     public static SharedBuffer Committed(GroupId group, Offset next, int epoch, bool isReset, UnixMillis now)
     {
         ArrayBufferWriter<byte> value = Begin(group);
@@ -29,7 +31,7 @@ public static class CursorRecords
         return StateRecord.Write(StateRecordTypes.CursorCommitted, now, value.WrittenSpan);
     }
 
-    /// <summary>The messages are done: never delivered to the group again.</summary>
+    /// <summary>Builds the record that settles ranges, which are then never redelivered to the group.</summary>
     public static SharedBuffer Settled(GroupId group, IReadOnlyList<OffsetRange> ranges, UnixMillis now)
     {
         ArrayBufferWriter<byte> value = Begin(group);
@@ -43,7 +45,7 @@ public static class CursorRecords
         return StateRecord.Write(StateRecordTypes.MessagesSettled, now, value.WrittenSpan);
     }
 
-    /// <summary>The messages have failed and are to be delivered again. All rest until the same time.</summary>
+    /// <summary>Builds the record for failed messages, which all share one redelivery time.</summary>
     public static SharedBuffer Failed(GroupId group, IReadOnlyList<FailedMessages> runs, UnixMillis retryAt, UnixMillis now)
     {
         ArrayBufferWriter<byte> value = Begin(group);
@@ -59,7 +61,7 @@ public static class CursorRecords
         return StateRecord.Write(StateRecordTypes.MessagesFailed, now, value.WrittenSpan);
     }
 
-    /// <summary>The group was deleted.</summary>
+    /// <summary>Builds the record that removes a deleted group's cursor.</summary>
     public static SharedBuffer Closed(GroupId group, UnixMillis now) => StateRecord.Write(StateRecordTypes.CursorClosed, now, Begin(group).WrittenSpan);
 
     private static ArrayBufferWriter<byte> Begin(GroupId group)

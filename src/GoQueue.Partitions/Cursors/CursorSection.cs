@@ -5,7 +5,9 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Partitions.Cursors;
 
-/// <summary>Bytes of the cursors in a snapshot (docs/internals/partition-state.md); groups by ascending id, so that equal states are equal bytes.</summary>
+/// <summary>
+/// Encodes the cursors in a snapshot (docs/internals/partition-state.md). Groups are sorted by id, so equal states give equal bytes.
+/// </summary>
 internal static class CursorSection
 {
     public const short Version = 1;
@@ -51,7 +53,7 @@ internal static class CursorSection
         }
     }
 
-    /// <summary>Fills empty ones. False when the bytes are cut short or break a rule.</summary>
+    /// <summary>Reads a section into empty collections. Returns false if it is truncated or invalid.</summary>
     public static bool TryRead(ReadOnlySpan<byte> section, HiddenOffsets hidden, Dictionary<GroupId, GroupCursor> cursors)
     {
         FieldReader from = new(section);

@@ -2,10 +2,10 @@ using GoQueue.Core;
 
 namespace GoQueue.Partitions.Cursors;
 
-/// <summary>Messages that a group has not settled and has failed at, offsets <c>[First, End)</c>.</summary>
+/// <summary>A group's failed, unsettled messages at offsets <c>[First, End)</c>.</summary>
 /// <param name="Failures">1 or more.</param>
-/// <param name="RetryAt">Not to be delivered before, by the clock of the leader that said so.</param>
-/// <param name="RestMillis">How long that was then: no clock of another leader makes it longer.</param>
+/// <param name="RetryAt">The earliest redelivery time, by the clock of the leader that wrote it.</param>
+/// <param name="RestMillis">The original backoff, which caps the wait under another leader's clock.</param>
 public readonly record struct FailedMessages(Offset First, Offset End, int Failures, UnixMillis RetryAt, int RestMillis = 0)
 {
     /// <summary>Ranges never overlap, so the first offset orders them.</summary>

@@ -3,7 +3,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Partitions.Cursors;
 
-/// <summary>A group's place in one partition. Immutable: what was taken from the fold stays good on any thread.</summary>
+/// <summary>A group's state in one partition. Immutable, so it can be used on any thread.</summary>
 public sealed record GroupCursor
 {
     private static readonly Comparer<OffsetRange> ByFirst = Comparer<OffsetRange>.Create(static (one, other) => one.First.CompareTo(other.First));
@@ -14,16 +14,16 @@ public sealed record GroupCursor
         Epoch = epoch;
     }
 
-    /// <summary>Everything before is settled.</summary>
+    /// <summary>The committed offset. All messages below it are settled.</summary>
     public Offset Start { get; private init; }
 
     /// <summary>The newest assignment that opened the cursor; older ones are fenced (G6).</summary>
     public int Epoch { get; internal init; }
 
-    /// <summary>What is settled behind the start, in order; neighbours are one range.</summary>
+    /// <summary>The settled ranges above the committed offset, sorted and merged.</summary>
     public IReadOnlyList<OffsetRange> Settled => Ahead;
 
-    /// <summary>What has failed and is not settled, in order.</summary>
+    /// <summary>The failed, unsettled ranges, sorted.</summary>
     public IReadOnlyList<FailedMessages> Failures => Failed;
 
     public bool IsSettled(Offset message)
@@ -33,7 +33,7 @@ public sealed record GroupCursor
         return message < Start || (at >= 0 && message < Ahead[at].End);
     }
 
-    /// <summary>What the message has failed at so far; null when it has not.</summary>
+    /// <summary>Returns the failed range that contains the message, or null.</summary>
     public FailedMessages? FailureOf(Offset message)
     {
         int at = Failed.IndexOf(new FailedMessages(message, message, 0, UnixMillis.None));
@@ -43,12 +43,14 @@ public sealed record GroupCursor
 
     internal ImmutableSortedSet<OffsetRange> Ahead { get; init; } = ImmutableSortedSet<OffsetRange>.Empty.WithComparer(ByFirst);
 
-    /// <summary>Messages in <see cref="Ahead"/>, counted when they came: a lag is asked for often, and there may be very many ranges.</summary>
+    /// <summary>
+    /// The number of messages in <see cref="Ahead"/>. Maintained incrementally, because lag is queried often and there may be many ranges.
+    /// </summary>
     internal long MessagesAhead { get; init; }
 
     internal ImmutableSortedSet<FailedMessages> Failed { get; init; } = ImmutableSortedSet<FailedMessages>.Empty.WithComparer(FailedMessages.ByFirst);
 
-    /// <summary>Everything before the position is settled. Never goes back.</summary>
+    /// <summary>Settles all messages below the position. Never moves backward.</summary>
     internal GroupCursor Commit(Offset next, HiddenOffsets hidden)
     {
         if (next <= Start)
@@ -68,7 +70,7 @@ public sealed record GroupCursor
         return this with { Start = next, Ahead = ahead.ToImmutable(), MessagesAhead = ahead.Count == 0 ? 0 : messages, Failed = Without(Failed, Start, next) };
     }
 
-    /// <summary>The messages of the range are done.</summary>
+    /// <summary>Settles the messages in a range.</summary>
     internal GroupCursor Settle(Offset first, Offset end, HiddenOffsets hidden)
     {
         if (first <= Start || hidden.Covers(Start, first))
@@ -76,7 +78,8 @@ public sealed record GroupCursor
             return Commit(end, hidden);
         }
 
-        // Offsets between two ranges that hold no message do not keep them apart: else each acknowledgement, which takes an offset itself, would leave a gap.
+        // Merge ranges separated only by offsets without messages. Otherwise each acknowledgement record, which uses an offset, would leave
+        // a gap.
         ImmutableSortedSet<OffsetRange> ahead = Ahead;
         Offset from = first;
         Offset to = end;
@@ -103,7 +106,7 @@ public sealed record GroupCursor
         return this with { Ahead = ahead.Add(whole), MessagesAhead = messages + hidden.CountMessages(whole), Failed = Without(Failed, first, end) };
     }
 
-    /// <summary>The messages of the run have failed once more and are not settled.</summary>
+    /// <summary>Records another failure for a run of messages.</summary>
     internal GroupCursor Fail(in FailedMessages run) =>
         run.End <= Start ? this : this with { Failed = Without(Failed, run.First, run.End).Add(run with { First = Offset.Max(run.First, Start) }) };
 

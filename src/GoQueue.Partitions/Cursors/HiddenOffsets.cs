@@ -4,26 +4,26 @@ using GoQueue.Partitions.Parts;
 namespace GoQueue.Partitions.Cursors;
 
 /// <summary>
-/// Offsets that hold state records or messages of aborted transactions: groups are not given them, and no backlog counts them. Exact for the newest; of the oldest, when there are many, only how many
-/// lie in a stretch is kept, so that memory has a bound and a count that begins there is near instead of exact.
+/// Tracks the offsets of state records and aborted messages, which are neither delivered nor counted as lag. Recent ranges are exact. To
+/// bound memory, old ranges are merged and keep only a count, so counts that start there are approximate.
 /// </summary>
 internal sealed class HiddenOffsets
 {
-    /// <summary>Stretches remembered, 32 bytes each.</summary>
+    /// <summary>Maximum number of ranges, 32 bytes each.</summary>
     public const int MaxStretches = 8192;
 
-    /// <summary>Behind which no group stands, nobody needs to know more than how many there are in each hundredth or so.</summary>
+    /// <summary>The number of coarse ranges kept below the lowest committed offset, where approximate counts suffice.</summary>
     private const int CoarseParts = 128;
 
     private readonly List<Stretch> stretches = [];
 
-    /// <summary>In order.</summary>
+    /// <summary>The ranges in offset order.</summary>
     public IReadOnlyList<Stretch> Stretches => stretches;
 
-    /// <summary>Worth a look: asked for by the number of stretches alone, so that every replica looks at the same record.</summary>
+    /// <summary>Whether to try coarsening. Depends only on the range count, so every replica coarsens at the same record.</summary>
     public bool MayBeCoarser => stretches.Count % (2 * CoarseParts) == 0;
 
-    /// <summary>State records, behind all that are known. True when they do not join the last ones, which are state records too.</summary>
+    /// <summary>Appends a range of state records. Returns false if it was merged into the previous range.</summary>
     public bool Add(Offset first, Offset end)
     {
         if (stretches.Count > 0 && stretches[^1] is { IsExact: true } last && last.End == first)
@@ -36,7 +36,10 @@ internal sealed class HiddenOffsets
         return true;
     }
 
-    /// <summary>Messages of a transaction that was aborted, in order, before its marker. They are not joined with state records, for <see cref="BeginBefore"/>.</summary>
+    /// <summary>
+    /// Inserts an aborted transaction's sorted message ranges, before its marker is added. They are not merged with state records, which
+    /// <see cref="BeginBefore"/> relies on.
+    /// </summary>
     public void Insert(IReadOnlyList<OffsetRange> messages)
     {
         int at = Math.Max(0, LastFrom(messages[0].First));
@@ -50,7 +53,7 @@ internal sealed class HiddenOffsets
                 Append(messages[next].First, messages[next].End, messages[next].Count);
             }
 
-            long within = 0; // where stretches were joined
+            long within = 0; // aborted messages inside a merged range
             for (; next < messages.Count && messages[next].First < known.End; next++)
             {
                 within += messages[next].Count;
@@ -67,7 +70,7 @@ internal sealed class HiddenOffsets
 
     public long CountMessages(OffsetRange range) => range.End <= range.First ? 0 : range.Count - Count(range.First, range.End);
 
-    /// <summary>Joins neighbours before the smallest start of a group, as long as a stretch spans only a small part of them all.</summary>
+    /// <summary>Merges adjacent ranges below the lowest committed offset, keeping each to a small fraction of the total span.</summary>
     public void Coarsen(Offset smallestStart)
     {
         int count = LastFrom(smallestStart);
@@ -96,7 +99,7 @@ internal sealed class HiddenOffsets
     /// <summary>Hidden offsets in <c>[from, to)</c>.</summary>
     public long Count(Offset from, Offset to) => to <= from ? 0 : Before(to) - Before(from);
 
-    /// <summary>Whether surely every offset in <c>[from, to)</c> is hidden. An empty range is covered.</summary>
+    /// <summary>Returns whether every offset in <c>[from, to)</c> is known to be hidden. True for an empty range.</summary>
     public bool Covers(Offset from, Offset to)
     {
         for (int at = to > from ? LastFrom(from) : -1; at >= 0 && at < stretches.Count && from < to && stretches[at] is { IsExact: true } stretch && stretch.First <= from; at++)
@@ -107,14 +110,16 @@ internal sealed class HiddenOffsets
         return to <= from;
     }
 
-    /// <summary>Where the run of state records begins that ends at <paramref name="end"/>, which is the answer when there is none.</summary>
+    /// <summary>
+    /// Returns the start of the run of state records that ends at <paramref name="end"/>, or that offset if there is no such run.
+    /// </summary>
     public Offset BeginBefore(Offset end)
     {
         int at = end > Offset.Zero ? LastFrom(new Offset(end.Value - 1)) : -1;
         return at >= 0 && stretches[at] is { IsExact: true } stretch && stretch.End >= end ? stretch.First : end;
     }
 
-    /// <summary>As it was written; false when it does not follow what is there.</summary>
+    /// <summary>Appends a range from a snapshot. Returns false if it is invalid or out of order.</summary>
     public bool TryRestore(Offset first, Offset end, long count)
     {
         bool fits = first < end && count > 0 && count <= end - first && stretches.Count < MaxStretches && (stretches.Count == 0 || stretches[^1].End <= first);
@@ -135,7 +140,7 @@ internal sealed class HiddenOffsets
         }
     }
 
-    /// <summary>Joins the older half in pairs.</summary>
+    /// <summary>Merges the older half of the ranges in pairs.</summary>
     private void Coarsen()
     {
         int half = stretches.Count / 2 & ~1;
@@ -161,7 +166,7 @@ internal sealed class HiddenOffsets
         return stretch.Before + (offset >= stretch.End ? stretch.Count : (long)((double)(offset - stretch.First) * stretch.Count / (stretch.End - stretch.First)));
     }
 
-    /// <summary>The last stretch that begins at or before the offset; -1 when there is none.</summary>
+    /// <summary>Returns the index of the last range that starts at or before the offset, or -1.</summary>
     private int LastFrom(Offset offset) => Ordered.LastFrom(stretches, offset, static stretch => stretch.First);
 
     /// <param name="Count">Hidden offsets in <c>[First, End)</c>.</param>

@@ -7,22 +7,23 @@ using GoQueue.Partitions.Parts;
 namespace GoQueue.Partitions.Lanes;
 
 /// <summary>
-/// Which stretches of the log hold messages of which priority, so that a queue finds the urgent ones of a long backlog without reading all that lies before them. Exact for the newest;
-/// when there are many stretches, older neighbours are joined, and who looks for a lane there has to pass over others.
+/// Indexes log ranges by priority, so that a queue can find urgent messages without scanning the backlog. Recent ranges are exact. When
+/// there are many, older ones are merged, and a scan there must skip other priorities.
 /// </summary>
 /// <remarks>
-/// Written by the fold, read by any thread. A log without priorities and fairness keys costs one comparison for each batch, and nothing in the snapshot. What was stored before the first
-/// batch that has one counts as normal, whatever its header says: a program that knew no lanes may have folded it.
+/// Updated on the partition loop and readable from any thread. A log without priorities or fairness keys costs one comparison per batch and
+/// no snapshot space. Batches before the first indexed one count as normal regardless of their headers, because a release without
+/// priorities may have applied them.
 /// </remarks>
 public sealed class LanePart : IStatePart
 {
-    /// <summary>Stretches remembered, 32 bytes each.</summary>
+    /// <summary>Maximum number of ranges, 32 bytes each.</summary>
     public const int MaxStretches = 8192;
 
     private const int StretchSize = 8 + (5 * 4) + 1;
 
     private readonly Lock gate = new();
-    private readonly List<LaneStretch> stretches = []; // in order, under the gate; each ends where the next begins
+    private readonly List<LaneStretch> stretches = []; // sorted and contiguous; guarded by gate
     private volatile bool isUsed;
     private long since = long.MaxValue; // written once, before isUsed
 
@@ -30,7 +31,7 @@ public sealed class LanePart : IStatePart
     {
     }
 
-    /// <summary>Some message had a priority or a fairness key.</summary>
+    /// <summary>Whether any message has had a priority or a fairness key.</summary>
     public bool IsUsed => isUsed;
 
     short IStatePart.Section => 6;
@@ -39,10 +40,10 @@ public sealed class LanePart : IStatePart
 
     bool IStatePart.IsUnused => !isUsed;
 
-    /// <summary>The lane that a stored batch is delivered in. The same for ever.</summary>
+    /// <summary>Returns the lane in which a stored batch is delivered. The result never changes.</summary>
     public PriorityLane LaneOf(in RecordBatchHeader header) => isUsed && header.BaseOffset.Value >= since ? header.Lane : PriorityLane.Normal;
 
-    /// <summary>From where on, but no further than <paramref name="end"/>, there may be messages that are not normal or have a fairness key.</summary>
+    /// <summary>Returns the first offset that may hold a non-normal priority or a fairness key, capped at <paramref name="end"/>.</summary>
     public Offset EndOfPlain(Offset from, Offset end)
     {
         if (!isUsed)
@@ -64,7 +65,7 @@ public sealed class LanePart : IStatePart
         return end;
     }
 
-    /// <summary>From where on, but no further than <paramref name="end"/>, there may be messages of the lane.</summary>
+    /// <summary>Returns the first offset that may hold a message of the lane, capped at <paramref name="end"/>.</summary>
     public Offset NextOf(PriorityLane lane, Offset from, Offset end)
     {
         if (lane == PriorityLane.Normal && (!isUsed || from.Value < since))
@@ -86,8 +87,8 @@ public sealed class LanePart : IStatePart
         return end;
     }
 
-    /// <summary>Messages of the lane in <c>[from, to)</c>; near instead of exact where lanes share a stretch.</summary>
-    /// <param name="messages">Counts those of all lanes between two offsets.</param>
+    /// <summary>Counts the lane's messages in <c>[from, to)</c>. Approximate in merged ranges.</summary>
+    /// <param name="messages">Counts the messages of all lanes between two offsets.</param>
     public long Count(PriorityLane lane, Offset from, Offset to, Func<Offset, Offset, long> messages)
     {
         if (from >= to)
@@ -214,7 +215,10 @@ public sealed class LanePart : IStatePart
         }
     }
 
-    /// <summary>Joins neighbours that together are short for how long ago they were written: what is new stays exact, and of any backlog no stretch is a large part.</summary>
+    /// <summary>
+    /// Merges adjacent ranges that are short relative to their distance from the log end. Recent ranges stay exact, and no range covers a
+    /// large part of any backlog.
+    /// </summary>
     private void Coarsen(Offset end)
     {
         for (int parts = MaxStretches / 8; stretches.Count > MaxStretches / 2; parts /= 2)
@@ -239,6 +243,6 @@ public sealed class LanePart : IStatePart
         }
     }
 
-    /// <summary>The last stretch that begins at or before the offset; -1 when there is none.</summary>
+    /// <summary>Returns the index of the last range that starts at or before the offset, or -1.</summary>
     private int LastFrom(Offset offset) => Ordered.LastFrom(stretches, offset, static stretch => stretch.First);
 }

@@ -4,26 +4,26 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Partitions.Lanes;
 
-/// <summary>How many messages of each lane there are from one offset of the log to the next stretch.</summary>
+/// <summary>The message counts per lane from one offset up to the next range.</summary>
 internal struct LaneStretch(Offset first)
 {
     private Counts counts;
 
     public Offset First { get; } = first;
 
-    /// <summary>Some of them have a fairness key.</summary>
+    /// <summary>Whether any message in the range has a fairness key.</summary>
     public bool HasKeys { get; set; }
 
     public readonly long Total => (long)counts[0] + counts[1] + counts[2] + counts[3] + counts[4];
 
-    /// <summary>Nothing here needs a look at lanes or keys.</summary>
+    /// <summary>Whether all messages have normal priority and no fairness key.</summary>
     public readonly bool IsPlain => !HasKeys && counts[(int)PriorityLane.Normal] == Total;
 
     public readonly int CountOf(PriorityLane lane) => counts[(int)lane];
 
     public void Add(PriorityLane lane, int messages) => counts[(int)lane] = (int)Math.Min(int.MaxValue, (long)counts[(int)lane] + messages);
 
-    /// <summary>Takes over what the next stretch has.</summary>
+    /// <summary>Merges the following range into this one.</summary>
     public void Join(in LaneStretch next)
     {
         HasKeys |= next.HasKeys;

@@ -7,19 +7,19 @@ using GoQueue.Partitions.Schedule;
 namespace GoQueue.Partitions.MessageIds;
 
 /// <summary>
-/// The ids to remember of stored batches, in the order of the log. A follower collects them while it checks what it has fetched: after the write, the records are not in the processor's caches any
-/// more, and reading them again takes several times as long. Not thread-safe; whoever holds it disposes it, once.
+/// The hashed message ids of stored batches, in log order. A follower collects them while validating fetched data, because rereading the
+/// records after they leave the CPU cache is several times slower. Not thread-safe. The owner must dispose it exactly once.
 /// </summary>
 public sealed class HashedIds : IDisposable
 {
     private (Offset Offset, IdHash Id)[] ids = [];
     private int count;
-    private int passed; // belong to batches before the one that was asked for last
+    private int passed; // the number of ids already consumed or skipped
 
-    /// <summary>Whether the batch has ids that are remembered.</summary>
+    /// <summary>Returns whether the batch has ids that take part in deduplication.</summary>
     public static bool AreIn(in RecordBatchHeader header) => header.HasMessageIds && MessageIdPart.IsJudged(header);
 
-    /// <param name="batch">Whole, and behind those before.</param>
+    /// <param name="batch">A whole batch that follows those already added.</param>
     public void Add(ReadOnlySpan<byte> batch)
     {
         using RecordBatchReader reader = RecordBatchReader.OpenStored(batch);
@@ -48,7 +48,7 @@ public sealed class HashedIds : IDisposable
         (ids, count, passed) = ([], 0, 0);
     }
 
-    /// <summary>Those of one batch. Batches are asked for in their order, and may be left out.</summary>
+    /// <summary>Returns one batch's ids. Batches must be requested in order, but may be skipped.</summary>
     internal ReadOnlySpan<(Offset Offset, IdHash Id)> Of(in RecordBatchHeader header)
     {
         PassTo(header.BaseOffset);

@@ -4,15 +4,17 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Partitions.MessageIds;
 
-/// <summary>Entries of message ids (docs/internals/pending-files.md): sorted by their bucket of time, then by their hash. So whole buckets are left behind at once.</summary>
+/// <summary>
+/// Encodes message id entries (docs/internals/pending-files.md). Keys sort by time bucket and then by hash, so whole buckets can expire
+/// together.
+/// </summary>
 public static class IdKeys
 {
-    /// <summary>Of a value.</summary>
     internal const int ValueBytes = 16;
 
     public static PendingKey Of(int bucket, IdHash id) => new(((long)bucket << 32) | id.High, id.Low);
 
-    /// <summary>Where and when the message was stored. Null when the bytes say nothing such.</summary>
+    /// <summary>Parses the offset and timestamp of the original message. Returns null if the value is malformed.</summary>
     public static KnownMessage? Read(ReadOnlySpan<byte> value) => value.Length == ValueBytes
         ? new KnownMessage(new Offset(BinaryPrimitives.ReadInt64BigEndian(value)), new UnixMillis(BinaryPrimitives.ReadInt64BigEndian(value[sizeof(long)..])))
         : null;
@@ -23,10 +25,10 @@ public static class IdKeys
         BinaryPrimitives.WriteInt64BigEndian(value[sizeof(long)..], timestamp.Value);
     }
 
-    /// <summary>Before every id of a bucket.</summary>
+    /// <summary>Returns the lower bound of a bucket's keys.</summary>
     internal static PendingKey StartOf(int bucket) => new((long)bucket << 32, long.MinValue);
 
-    /// <summary>Not before any id of a bucket.</summary>
+    /// <summary>Returns the inclusive upper bound of a bucket's keys.</summary>
     internal static PendingKey EndOf(int bucket) => new(((long)bucket << 32) | uint.MaxValue, long.MaxValue);
 
     internal static int BucketOf(PendingKey key) => (int)(key.First >> 32);

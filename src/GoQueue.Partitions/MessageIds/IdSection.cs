@@ -5,26 +5,26 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Partitions.MessageIds;
 
-/// <summary>The newest ids at the end of their section of a snapshot (docs/internals/partition-state.md).</summary>
+/// <summary>Encodes the in-memory message ids at the end of their snapshot section (docs/internals/partition-state.md).</summary>
 internal static class IdSection
 {
     public const short Version = 2;
 
-    /// <summary>Its ids are not packed.</summary>
+    /// <summary>The version with unpacked ids.</summary>
     private const short FirstVersion = 1;
 
     private const int RowBytes = 16 + IdKeys.ValueBytes;
 
-    /// <summary>So few have nearly the same offsets and times.</summary>
+    /// <summary>Small enough that the rows of a pack have similar offsets and timestamps.</summary>
     private const int RowsPerPack = 128;
 
-    /// <summary>What the ids of a full table take as a rule.</summary>
+    /// <summary>The typical encoded size of a full table.</summary>
     private const int FullBytes = MessageIdPart.MaxInMemory * RowBytes / 2;
 
     public static void Write(ReadOnlySpan<IdTable.Entry> ids, IBufferWriter<byte> to)
     {
         to.WriteInt32((ids.Length + RowsPerPack - 1) / RowsPerPack);
-        to.GetSpan(ids.Length < MessageIdPart.MaxInMemory / 10 ? 0 : FullBytes); // a buffer that is kept grows once
+        to.GetSpan(ids.Length < MessageIdPart.MaxInMemory / 10 ? 0 : FullBytes); // reserve up front so that a reused buffer grows only once
         Span<byte> rows = stackalloc byte[RowsPerPack * RowBytes];
         for (int first = 0; first < ids.Length; first += RowsPerPack)
         {
@@ -44,7 +44,7 @@ internal static class IdSection
         }
     }
 
-    /// <summary>False when they break a rule.</summary>
+    /// <summary>Reads the ids into the table. Returns false if they are invalid.</summary>
     public static bool TryRead(short version, ref FieldReader from, IdTable into)
     {
         if (version == FirstVersion)

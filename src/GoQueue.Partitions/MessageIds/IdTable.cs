@@ -6,17 +6,20 @@ using GoQueue.Core.Records;
 namespace GoQueue.Partitions.MessageIds;
 
 /// <summary>
-/// The newest message ids, in the order of the log, to be found by their hash. 32 bytes each and 8 for the way to them, which is made when somebody asks: followers do not. Nothing is allocated for
-/// one id. Those that came last can be taken back, and the oldest leave first.
+/// A hash table of the newest message ids, stored in log order without per-id allocation. Each id takes 32 bytes, plus 8 for an index that
+/// is built on the first lookup, which followers never make. Supports rolling back the newest ids and removing the oldest.
 /// </summary>
 internal sealed class IdTable
 {
     private const int SmallestCapacity = 64;
 
-    /// <summary>For those that are sealed together, and a group that runs ahead of them. Reached in one step from a tenth of it: each large array that is left behind stays in the memory.</summary>
+    /// <summary>
+    /// Holds one seal's ids plus a group commit that is not yet appended. The table jumps to this size from a tenth of it, because
+    /// discarded large arrays linger in memory.
+    /// </summary>
     private const int FullCapacity = MessageIdPart.MaxInMemory * 4 / 3;
 
-    /// <summary>Of seals that are written. Their arrays are large, and holes of that size stay in the memory.</summary>
+    /// <summary>Maximum pooled tables from written seals. Pooling keeps their large arrays from fragmenting the heap.</summary>
     private const int MaxSpare = 4;
 
     private static readonly ConcurrentBag<IdTable> Spare = [];
@@ -24,15 +27,15 @@ internal sealed class IdTable
     private Entry[] entries = [];
 
     /// <summary>
-    /// By hash, with linear probing: the place of the entry, from 1, in as many low bits as it can take, and other bits of the hash above; 0 is free. Looked at before any entry, most of which are not in the
-    /// processor's caches.
+    /// The linear-probing index. A slot has the 1-based entry index in its low bits and a hash tag in the rest; 0 is free. The tag avoids
+    /// most entry reads, which tend to miss the CPU cache.
     /// </summary>
     private uint[] slots = [];
 
-    /// <summary>So many of the first entries are in the slots.</summary>
+    /// <summary>The number of leading entries that are indexed.</summary>
     private int indexed;
 
-    /// <summary>Snapshots that are to be written from the entries: those are not moved meanwhile.</summary>
+    /// <summary>The number of unwritten snapshots that reference the entries, which must not move meanwhile.</summary>
     private int readers;
 
     public int Count { get; private set; }
@@ -40,7 +43,7 @@ internal sealed class IdTable
     /// <summary>In the order of the log.</summary>
     public ReadOnlySpan<Entry> Entries => entries.AsSpan(0, Count);
 
-    /// <summary>An empty one, for a partition that has filled the last.</summary>
+    /// <summary>Returns an empty full-size table for a partition that has filled its previous one.</summary>
     public static IdTable Rent()
     {
         if (!Spare.TryTake(out IdTable? table))
@@ -52,7 +55,7 @@ internal sealed class IdTable
         return table;
     }
 
-    /// <summary>Nobody uses it any more, but for a snapshot.</summary>
+    /// <summary>Returns a table to the pool, unless a snapshot still reads it.</summary>
     public static void Return(IdTable table)
     {
         if (Volatile.Read(ref table.readers) == 0 && Spare.Count < MaxSpare)
@@ -67,8 +70,8 @@ internal sealed class IdTable
         }
     }
 
-    /// <summary>The first entries as they are now, to be read by any thread until <see cref="EndReading"/>: nothing is copied.</summary>
-    /// <param name="count">None of them is dated or taken back later.</param>
+    /// <summary>Exposes the leading entries without copying. Any thread may read them until <see cref="EndReading"/>.</summary>
+    /// <param name="count">The number of entries. They must not be timestamped or rolled back afterwards.</param>
     public ReadOnlyMemory<Entry> BeginReading(int count)
     {
         Interlocked.Increment(ref readers);
@@ -87,7 +90,7 @@ internal sealed class IdTable
         entries[Count++] = new Entry(key, offset, timestamp);
     }
 
-    /// <summary><see cref="Find"/> is asked for each of them soon.</summary>
+    /// <summary>Prefetches index slots for upcoming <see cref="Find"/> calls.</summary>
     public void Prefetch(ReadOnlySpan<IdHash> ids)
     {
         if (Count > 0)
@@ -100,7 +103,7 @@ internal sealed class IdTable
         }
     }
 
-    /// <summary>The newest one of this id; null when there is none.</summary>
+    /// <summary>Returns the newest entry for the id, or null.</summary>
     public Entry? Find(IdHash id)
     {
         int found = 0;
@@ -122,7 +125,7 @@ internal sealed class IdTable
         return found == 0 ? null : entries[found - 1];
     }
 
-    /// <summary>Those of a batch get the time under which it is stored.</summary>
+    /// <summary>Sets the stored timestamp on the entries of the newest batch.</summary>
     public void Date(Offset from, UnixMillis timestamp)
     {
         for (int i = Count - 1; i >= 0 && entries[i].Offset >= from; i--)
@@ -131,7 +134,7 @@ internal sealed class IdTable
         }
     }
 
-    /// <summary>Takes back those that came last.</summary>
+    /// <summary>Rolls back the newest entries, keeping the given count.</summary>
     public void CutTo(int count)
     {
         Count = Math.Min(Count, count);
@@ -143,11 +146,11 @@ internal sealed class IdTable
                 at = (at + 1) & (slots.Length - 1);
             }
 
-            slots[at] = 0; // nothing that came before it went past this place
+            slots[at] = 0; // no earlier entry probed past this slot
         }
     }
 
-    /// <summary>The oldest leave.</summary>
+    /// <summary>Removes the oldest entries.</summary>
     public void RemoveFirst(int count)
     {
         if (count == 0)
@@ -182,7 +185,7 @@ internal sealed class IdTable
                 at = (at + 1) & (slots.Length - 1);
             }
 
-            slots[at] = (TagOf(hash) & ~(uint)(slots.Length - 1)) | (uint)indexed; // there are more slots than places
+            slots[at] = (TagOf(hash) & ~(uint)(slots.Length - 1)) | (uint)indexed; // fits, because there are more slots than entries
         }
     }
 
@@ -191,6 +194,6 @@ internal sealed class IdTable
     private static uint TagOf(long hash) => (uint)((ulong)hash >> 32);
 
     /// <param name="Key">See <see cref="IdKeys"/>.</param>
-    /// <param name="Timestamp">Of the batch as it is stored.</param>
+    /// <param name="Timestamp">The timestamp of the stored batch.</param>
     internal readonly record struct Entry(PendingKey Key, Offset Offset, UnixMillis Timestamp);
 }

@@ -2,6 +2,6 @@ using GoQueue.Core;
 
 namespace GoQueue.Partitions.MessageIds;
 
-/// <summary>The first message of an id.</summary>
-/// <param name="Timestamp">Largest one of its batch, as it is stored.</param>
+/// <summary>The original message stored for an id.</summary>
+/// <param name="Timestamp">The largest timestamp in its stored batch.</param>
 public readonly record struct KnownMessage(Offset Offset, UnixMillis Timestamp);

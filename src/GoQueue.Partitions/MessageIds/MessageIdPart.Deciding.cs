@@ -6,27 +6,32 @@ using GoQueue.Partitions.Parts;
 
 namespace GoQueue.Partitions.MessageIds;
 
-/// <content>What a leader asks and decides.</content>
+/// <content>Lookups and decisions on the leader.</content>
 public sealed partial class MessageIdPart
 {
-    /// <summary>A bucket is this part of the window: an id is remembered for the window at least, and for so much longer at most.</summary>
+    /// <summary>An id is kept for at least the window and at most one bucket longer.</summary>
     private const int BucketsPerWindow = 16;
 
-    /// <summary>More are there only when a clock jumps to and fro; then the oldest go.</summary>
+    /// <summary>Exceeded only if a clock jumps back and forth. The oldest buckets are then dropped.</summary>
     private const int MaxBuckets = 4 * BucketsPerWindow;
 
-    /// <summary>A state record has to be in the log before a batch with ids is judged: the window has begun or changed, or a new bucket is due.</summary>
+    /// <summary>
+    /// Returns whether a mark must be appended before deduplicating a batch, because the window is new or changed, or a new bucket is due.
+    /// </summary>
     public bool IsMarkDue(UnixMillis now, long windowMillis) =>
         WindowMillis != windowMillis || buckets.Count == 0 || now >= buckets[^1].Until || now.Value < buckets[^1].Until.Value - (2 * WidthOf(windowMillis));
 
-    /// <summary>That record, to be appended in a group of its own. The caller owns the reference.</summary>
+    /// <summary>Builds a mark, which must be appended in its own group commit. The caller owns the buffer.</summary>
     public SharedBuffer WriteMark(UnixMillis now, long windowMillis) => WriteMark(now, Math.Max(FirstLive(now), number + 2 - MaxBuckets), windowMillis);
 
-    /// <summary>The state record by which all ids are forgotten, when the window of every one is over or the topic has none any more; null when there is nothing to forget. The caller owns the reference.</summary>
+    /// <summary>
+    /// Builds the mark that drops all ids once they have all expired or deduplication is disabled. Returns null if none is needed. The
+    /// caller owns the buffer.
+    /// </summary>
     public SharedBuffer? MarkAtRest(UnixMillis now, long windowMillis) =>
         WindowMillis > 0 && (windowMillis == 0 || FirstLive(now) > number) ? WriteMark(now, 0, 0) : null;
 
-    /// <summary>The first bucket whose ids still count; one more than the last when none does.</summary>
+    /// <summary>Returns the first unexpired bucket, or the last bucket plus one if all have expired.</summary>
     public int FirstLive(UnixMillis now)
     {
         foreach (IdBucket bucket in buckets)
@@ -40,7 +45,7 @@ public sealed partial class MessageIdPart
         return number + 1;
     }
 
-    /// <summary><see cref="Find"/> is asked for each of them soon.</summary>
+    /// <summary>Prefetches index slots for upcoming <see cref="Find"/> calls.</summary>
     public void Prefetch(ReadOnlySpan<IdHash> ids)
     {
         newest.Prefetch(ids);
@@ -50,8 +55,8 @@ public sealed partial class MessageIdPart
         }
     }
 
-    /// <summary>The first message of an id, when that is in memory; null when it is not.</summary>
-    /// <param name="firstLive">Of <see cref="FirstLive"/>.</param>
+    /// <summary>Returns the id's original message if it is in memory, otherwise null.</summary>
+    /// <param name="firstLive">The result of <see cref="FirstLive"/>.</param>
     public KnownMessage? Find(IdHash id, int firstLive)
     {
         if (newest.Find(id) is { } entry)
@@ -70,15 +75,15 @@ public sealed partial class MessageIdPart
         return null;
     }
 
-    /// <summary>Its keys in the files, the newest first; at least one.</summary>
-    /// <param name="firstLive">Of <see cref="FirstLive"/>.</param>
+    /// <summary>Returns the id's candidate keys in the pending files, newest bucket first. Never empty.</summary>
+    /// <param name="firstLive">The result of <see cref="FirstLive"/>.</param>
     public PendingKey[] KeysOf(IdHash id, int firstLive) =>
         [.. Enumerable.Range(0, Math.Max(1, number - firstLive + 1)).Select(back => IdKeys.Of(number - back, id))];
 
-    /// <summary>The message of that offset, which is about to be appended, is the first one of its id.</summary>
+    /// <summary>Records a new id for the message about to be appended at the offset.</summary>
     public void Add(IdHash id, Offset offset) => newest.Add(IdKeys.Of(number, id), offset, UnixMillis.None);
 
-    /// <summary>The last ones that were added are not appended after all.</summary>
+    /// <summary>Removes the most recently added ids when their messages will not be appended.</summary>
     public void TakeBack(int count) => newest.CutTo(newest.Count - count);
 
     private SharedBuffer WriteMark(UnixMillis now, int firstKept, long windowMillis)

@@ -8,27 +8,29 @@ using GoQueue.Partitions.Pending;
 namespace GoQueue.Partitions.MessageIds;
 
 /// <summary>
-/// The ids of messages within the topic's window (U1 to U4). Ids are in the records of batches that say so, and come in buckets of time: a state record with the leader's clock begins each of them, and
-/// says which ones are over. Without such a record nothing is remembered, so topics without ids pay nothing.
+/// Tracks the message ids within the topic's deduplication window (U1 to U4). Ids come from flagged batches and are grouped into time
+/// buckets. A state record with the leader's time, called a mark, starts each bucket and expires old ones. Nothing is tracked before the
+/// first mark, so topics without ids pay nothing.
 /// </summary>
 /// <remarks>
-/// As the producers, ids run ahead of the log at a leader: each batch is judged by those before it in its group. <see cref="Add"/> takes an id when it is judged, <see cref="ApplyAhead"/> ends the
-/// batch, <see cref="RollBack"/> takes all since the last <see cref="Mark"/> back.
+/// Like producer state, ids are applied on the leader before the append, so that each batch is checked against earlier batches of its group
+/// commit. <see cref="Add"/> records an id, <see cref="ApplyAhead"/> finishes the batch, and <see cref="RollBack"/> undoes everything since
+/// the last <see cref="Mark"/>.
 /// </remarks>
 public sealed partial class MessageIdPart : PendingSeals, IStatePart
 {
-    /// <summary>Of the section, and of the files.</summary>
+    /// <summary>Identifies this part's snapshot section and pending files.</summary>
     public const short SectionNumber = 5;
 
     /// <summary>
-    /// So many ids in memory are sealed: part of the format, because every replica seals the same ones. With those of the batch that reaches it they are nearly always less than 2^16, which is what the arrays are
-    /// made for that they are sorted in.
+    /// The number of in-memory ids that triggers a seal. Part of the format, because all replicas must seal the same ids. Including the
+    /// triggering batch, the count nearly always stays below 2^16, the size of the sort arrays.
     /// </summary>
     public const int MaxInMemory = 60_000;
 
     private readonly List<IdBucket> buckets = [];
     private IdTable newest = new();
-    private int appended; // of the newest: in the log. The others run ahead of it
+    private int appended; // entries of newest that are in the log; the rest are not appended yet
     private Offset aheadTo = Offset.Zero; // batches before that are in the table
     private Offset markedAheadTo = Offset.Zero;
     private int number; // of the newest bucket; 0 before the first
@@ -38,16 +40,19 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
     {
     }
 
-    /// <summary>Ids are remembered for so long, in ms; 0 for not at all.</summary>
+    /// <summary>The deduplication window in ms; 0 if disabled.</summary>
     public long WindowMillis { get; private set; }
 
-    /// <summary>Compaction has to keep what the log holds from here on: a replica that is built from it learns the ids there. None when there are none. Any thread.</summary>
+    /// <summary>
+    /// The offset from which compaction must keep records, so that a rebuilt replica learns the live ids. None if there are none.
+    /// Thread-safe.
+    /// </summary>
     public Offset FirstNeeded { get; private set; } = Offset.None;
 
     /// <summary>A snapshot would be much smaller after the next seal.</summary>
     public bool HoldsMany => appended > MaxInMemory / 10;
 
-    /// <summary>Of all batches that are applied while it is set; else each is read for its ids.</summary>
+    /// <summary>Precomputed ids for all batches applied while this is set. If null, each batch is decoded.</summary>
     public HashedIds? Hashed { get; set; }
 
     public override bool IsSearched => true;
@@ -64,7 +69,10 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
 
     bool IStatePart.Takes(short recordType) => recordType == StateRecordTypes.IdMark;
 
-    /// <summary>A transaction happens once as a whole, and what it did may still be taken back: its messages are neither judged nor remembered. Delayed ones are, by their state records.</summary>
+    /// <summary>
+    /// Returns whether the batch takes part in deduplication. Transactional batches do not, because a transaction applies once as a whole
+    /// and may still abort. Delayed messages do, through their state records.
+    /// </summary>
     public static bool IsJudged(in RecordBatchHeader header) => !header.IsTransactional && (!header.IsControl || header.HasMessageIds);
 
     internal void Mark()
@@ -79,7 +87,7 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
         aheadTo = markedAheadTo;
     }
 
-    /// <summary>Of a batch that was judged, and is about to be appended.</summary>
+    /// <summary>Finalizes the ids of a deduplicated batch that is about to be appended.</summary>
     internal void ApplyAhead(in RecordBatchHeader stamped)
     {
         if (newest.Count > appended && newest.Entries[^1].Offset >= stamped.BaseOffset)
@@ -112,7 +120,7 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
         }
     }
 
-    /// <summary>A bucket begins, and those before the first one that is kept are over; without a window all are.</summary>
+    /// <summary>Applies a mark: starts a bucket and expires those before the first kept one, or all if the window is 0.</summary>
     bool IStatePart.TryApply(in StateRecord record)
     {
         FieldReader from = new(record.Value);
@@ -194,7 +202,7 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
         return from.IsAtEnd && (WindowMillis > 0 || buckets.Count == 0);
     }
 
-    /// <summary>The table goes as it is: whoever writes the file sorts it, beside the turn. What runs ahead of the log stays.</summary>
+    /// <summary>Seals the table unsorted; the file writer sorts it in the background. Ids not yet appended move to the new table.</summary>
     private void SealNewest()
     {
         IdTable full = newest;

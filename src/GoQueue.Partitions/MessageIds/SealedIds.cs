@@ -7,17 +7,19 @@ using GoQueue.Core.Records;
 namespace GoQueue.Partitions.MessageIds;
 
 /// <summary>
-/// Ids on their way into a file. They are found as before until it is written, and sorted by whoever writes it: by key, the newest of equal ones. The table with their large arrays goes back then.
+/// Sealed ids that await writing and remain searchable until then. The writer sorts them by key and keeps the newest of equal keys.
+/// Disposal returns the table to its pool.
 /// </summary>
 internal sealed class SealedIds(IdTable ids) : IReadOnlyCollection<PendingEntry>, IDisposable
 {
     private const int BinBits = 14;
 
-    /// <summary>So many entries before one is read, the processor is told where: in the order of their keys they are all over the table.</summary>
+    /// <summary>The CPU prefetch distance. In key order, the entries are scattered across the table.</summary>
     private const int PrefetchedEntries = 12;
 
     private readonly byte[] value = new byte[IdKeys.ValueBytes];
-    private ulong[] places = []; // of the entries by rising key; above each the first 32 bits of its hash, so that sorting hardly looks at entries
+    // Entry indexes in key order. The upper 32 bits hold a hash prefix, so that sorting rarely reads the entries.
+    private ulong[] places = [];
     private int count = -1; // not sorted yet
 
     public int Count
@@ -33,13 +35,13 @@ internal sealed class SealedIds(IdTable ids) : IReadOnlyCollection<PendingEntry>
         }
     }
 
-    /// <summary><see cref="Find"/> is asked for each of them soon.</summary>
+    /// <summary>Prefetches index slots for upcoming <see cref="Find"/> calls.</summary>
     public void Prefetch(ReadOnlySpan<IdHash> wanted) => ids.Prefetch(wanted);
 
-    /// <summary>The newest one of this id; null when there is none.</summary>
+    /// <summary>Returns the newest entry for the id, or null.</summary>
     public IdTable.Entry? Find(IdHash id) => ids.Find(id);
 
-    /// <summary>Nobody reads it any more.</summary>
+    /// <summary>Returns the arrays to their pools. Call only after all reads have finished.</summary>
     public void Dispose()
     {
         ArrayPool<ulong>.Shared.Return(places);
@@ -47,14 +49,15 @@ internal sealed class SealedIds(IdTable ids) : IReadOnlyCollection<PendingEntry>
         IdTable.Return(ids);
     }
 
-    /// <summary>For the one thread that writes them. The value of each lasts until the next one is asked for.</summary>
+    /// <summary>Enumerates the entries for the single writer thread. Each value is valid until the next entry is read.</summary>
     public IEnumerator<PendingEntry> GetEnumerator()
     {
         for (int i = 0; i < Count; i++)
         {
             ref readonly IdTable.Entry later = ref ids.Entries[(int)places[Math.Min(i + PrefetchedEntries, count - 1)]];
             ProcessorCache.Prefetch(in later);
-            ProcessorCache.Prefetch(in Unsafe.AddByteOffset(ref Unsafe.AsRef(in later), Unsafe.SizeOf<IdTable.Entry>() - 1)); // every second one lies in two lines of the cache
+            // every second entry spans two cache lines
+            ProcessorCache.Prefetch(in Unsafe.AddByteOffset(ref Unsafe.AsRef(in later), Unsafe.SizeOf<IdTable.Entry>() - 1));
             IdTable.Entry entry = ids.Entries[(int)places[i]];
             IdKeys.Write(value, entry.Offset, entry.Timestamp);
             yield return new PendingEntry(entry.Key, value);
@@ -63,7 +66,7 @@ internal sealed class SealedIds(IdTable ids) : IReadOnlyCollection<PendingEntry>
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    /// <summary>Buckets of time follow each other, so each is sorted by itself.</summary>
+    /// <summary>Sorts each time bucket separately, since the buckets are already in order.</summary>
     private void Sort(ReadOnlySpan<IdTable.Entry> entries)
     {
         places = ArrayPool<ulong>.Shared.Rent(entries.Length);
@@ -74,7 +77,7 @@ internal sealed class SealedIds(IdTable ids) : IReadOnlyCollection<PendingEntry>
             Order(entries, places.AsSpan(first..end));
             foreach (ulong place in places.AsSpan(first..end))
             {
-                kept -= kept > 0 && Compare(entries, places[kept - 1], place) == 0 ? 1 : 0; // a later one of the same id takes its place
+                kept -= kept > 0 && Compare(entries, places[kept - 1], place) == 0 ? 1 : 0; // a later entry replaces one with the same id
                 places[kept++] = place;
             }
         }
@@ -82,7 +85,7 @@ internal sealed class SealedIds(IdTable ids) : IReadOnlyCollection<PendingEntry>
         count = kept;
     }
 
-    /// <summary>Keys within a bucket are hashes: so each falls near its place at once. Answers where the bucket ends.</summary>
+    /// <summary>Bucket-sorts one time bucket by hash prefix, which leaves it nearly sorted. Returns the bucket's end index.</summary>
     private static int Scatter(ReadOnlySpan<IdTable.Entry> entries, int first, Span<ulong> places)
     {
         int[] next = new int[(1 << BinBits) + 1];
@@ -105,7 +108,7 @@ internal sealed class SealedIds(IdTable ids) : IReadOnlyCollection<PendingEntry>
         return end;
     }
 
-    /// <summary>Sorts what is nearly in order; equal keys stay in the order of the log.</summary>
+    /// <summary>Finishes with a stable insertion sort, so that equal keys stay in log order.</summary>
     private static void Order(ReadOnlySpan<IdTable.Entry> entries, Span<ulong> places)
     {
         for (int i = 1; i < places.Length; i++)

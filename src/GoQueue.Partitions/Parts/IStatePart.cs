@@ -6,41 +6,45 @@ using GoQueue.Partitions.Pending;
 namespace GoQueue.Partitions.Parts;
 
 /// <summary>
-/// One part of the fold, with its own section in the snapshot. Nothing changes it but batches: no clock, no randomness, no I/O, and no exception for what
-/// a batch says. Equal logs give equal sections.
+/// One part of the partition state, with its own snapshot section. It changes only by applying batches, uses no clock, randomness or I/O,
+/// and never throws because of batch content. Equal logs give equal sections.
 /// </summary>
 internal interface IStatePart
 {
-    /// <summary>Number of its section; never given to another part.</summary>
+    /// <summary>The section number, which is never reused.</summary>
     short Section { get; }
 
-    /// <summary>Of the section that it writes; it reads this one and those before.</summary>
+    /// <summary>The newest section version. The part also reads earlier versions.</summary>
     short SectionVersion { get; }
 
-    /// <summary>Of the section as it is now: an earlier one where that says all, so that programs before this one read it too.</summary>
+    /// <summary>
+    /// The version to write for the current state. An earlier one is used when it suffices, so that older releases can read it.
+    /// </summary>
     short WrittenVersion => SectionVersion;
 
-    /// <summary>Nothing in the log has ever concerned it: it needs no section.</summary>
+    /// <summary>Whether no record has ever affected the part, so that it needs no section.</summary>
     bool IsUnused => false;
 
-    /// <summary>What it keeps for long, partly in files; null for a part that is all in memory.</summary>
+    /// <summary>The part's long-lived entries, partly stored in files; null if the part is entirely in memory.</summary>
     PendingSeals? Pending => null;
 
-    /// <summary>Compaction keeps the batches that say what it is: a snapshot in the log leaves it out.</summary>
+    /// <summary>Whether compaction keeps the batches that define this part, so that snapshot records omit it.</summary>
     bool IsKeptByCompaction => false;
 
-    /// <summary>Whether state records of this type are its own.</summary>
+    /// <summary>Returns whether the part handles this state record type.</summary>
     bool Takes(short recordType);
 
-    /// <summary>Every batch of the log, in its order, before the state records in it.</summary>
+    /// <summary>Called for every batch in log order, before the batch's state records are applied.</summary>
     void Apply(in RecordBatchHeader header, ReadOnlySpan<byte> batch);
 
-    /// <summary>A state record of its own. False, and nothing changed, when it makes no sense.</summary>
+    /// <summary>Applies one of the part's state records. Returns false, with no change, if it is malformed.</summary>
     bool TryApply(in StateRecord record);
 
-    /// <summary>The section as it is now, to be written once, by any thread, while the fold goes on. Quick, however large the part is.</summary>
+    /// <summary>
+    /// Captures the section, to be written once on any thread while the state keeps changing. Must be fast regardless of size.
+    /// </summary>
     Action<IBufferWriter<byte>> Freeze();
 
-    /// <summary>Fills the empty part. False when the bytes are not such a section; then the part is not to be used.</summary>
+    /// <summary>Loads a section into the empty part. Returns false if it is malformed; the part must then be discarded.</summary>
     bool TryRead(short version, ReadOnlySpan<byte> section);
 }

@@ -2,10 +2,10 @@ using GoQueue.Core;
 
 namespace GoQueue.Partitions.Parts;
 
-/// <summary>Lists that are in the order of their offsets.</summary>
+/// <summary>Binary search in lists sorted by offset.</summary>
 internal static class Ordered
 {
-    /// <summary>The last one that begins at or before the offset; -1 when there is none.</summary>
+    /// <summary>Returns the index of the last item that starts at or before the offset, or -1.</summary>
     public static int LastFrom<T>(List<T> all, Offset offset, Func<T, Offset> firstOf)
     {
         int low = 0;

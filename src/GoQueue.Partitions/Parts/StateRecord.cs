@@ -4,11 +4,11 @@ using GoQueue.Core.Records;
 namespace GoQueue.Partitions.Parts;
 
 /// <summary>A record of a control batch. All types with their bytes are in docs/internals/state-records.md.</summary>
-/// <param name="offset">Its place in the log.</param>
+/// <param name="offset">The record's offset.</param>
 /// <param name="type">One of <see cref="StateRecordTypes"/>.</param>
 /// <param name="time">The leader's clock when it decided.</param>
 /// <param name="value">Valid during the call.</param>
-/// <param name="producer">Whose transaction it belongs to or ends; none for all others.</param>
+/// <param name="producer">The producer whose transaction the record belongs to or ends; otherwise None.</param>
 internal readonly ref struct StateRecord(Offset offset, short type, UnixMillis time, ReadOnlySpan<byte> value, ProducerId producer, short producerEpoch)
 {
     public Offset Offset { get; } = offset;

@@ -5,27 +5,27 @@ using GoQueue.Core.Fields;
 namespace GoQueue.Partitions.Pending;
 
 /// <content>
-/// The limit of a part whose entries leave in their order can go back, when it had gone too far by mistake. What is in files does not change then, so what was sealed before keeps the limit of that time until the
-/// part's has come so far again.
+/// Rewinds the limit of a part that consumes its entries in order, after the limit advanced too far by mistake. Files are not rewritten, so
+/// earlier seals keep the old limit until the part's limit reaches it again.
 /// </content>
 public sealed partial class PendingEntries
 {
-    /// <summary>More happen only when a clock jumps to and fro; then the limit stays.</summary>
+    /// <summary>Maximum outstanding rewinds. Reached only if a clock jumps back and forth; the limit is then not rewound.</summary>
     private const int MaxReturns = 16;
 
     private const int ReturnBytes = 4 + 8 + 16;
 
-    private readonly List<(int Number, long Seals, PendingKey Limit)> returns = []; // the oldest first; their limits fall
+    private readonly List<(int Number, long Seals, PendingKey Limit)> returns = []; // oldest first, with decreasing limits
 
-    /// <summary>It went back, and has not come again as far as it was.</summary>
+    /// <summary>Whether the limit was rewound and has not yet regained its earlier value.</summary>
     internal bool HasReturned => returns.Count > 0;
 
-    /// <summary>How often the limit went back. Who looks an entry up notes it, and has <see cref="Waits"/> judge by it later.</summary>
+    /// <summary>The number of rewinds so far. Record it when looking up an entry and pass it to <see cref="Waits"/> later.</summary>
     public int ReturnCount { get; private set; }
 
     public override PendingLimits FreezeLimits() => returns.Count == 0 ? base.FreezeLimits() : new PendingLimits(Rule, Limit, [.. returns.Select(static one => (one.Seals, one.Limit))]);
 
-    /// <summary>Whether an entry that was there when the limit had gone back so often has not been left behind since.</summary>
+    /// <summary>Returns whether an entry that was seen at the given rewind count is still pending.</summary>
     internal bool Waits(PendingKey key, int knownReturns)
     {
         foreach ((int number, _, PendingKey limit) in returns)
@@ -39,7 +39,7 @@ public sealed partial class PendingEntries
         return key > Limit;
     }
 
-    /// <summary>False when it went back too often.</summary>
+    /// <summary>Rewinds the limit. Returns false if too many rewinds are outstanding.</summary>
     internal bool TryReturn(PendingKey limit)
     {
         if (returns.Count == MaxReturns)

@@ -5,16 +5,16 @@ using GoQueue.Core.Fields;
 namespace GoQueue.Partitions.Pending;
 
 /// <summary>
-/// What a part keeps for long: a sorted map that may hold more than the memory. The newest entries are here; when they are too many, all of them are sealed and go into a
-/// file, on every replica at the same record of the log.
+/// A sorted map of long-lived entries that can exceed memory. The newest entries are in memory. At the size limit they are all sealed into
+/// a file, at the same log record on every replica.
 /// </summary>
 /// <param name="isGone">See <see cref="PendingSeals"/>.</param>
 public sealed partial class PendingEntries(Func<PendingKey, PendingKey, bool> isGone) : PendingSeals(isGone)
 {
-    /// <summary>Bytes of entries in memory before they are sealed; each counts <see cref="EntryOverhead"/> beside its value.</summary>
+    /// <summary>The in-memory size that triggers a seal. Each entry counts as its value plus <see cref="EntryOverhead"/>.</summary>
     public const int MaxBytes = 2 << 20;
 
-    /// <summary>About what an entry takes beside its value.</summary>
+    /// <summary>The approximate memory overhead per entry.</summary>
     private const int EntryOverhead = 100;
     private const int EntryHead = 8 + 8 + 1 + 4;
 
@@ -23,15 +23,15 @@ public sealed partial class PendingEntries(Func<PendingKey, PendingKey, bool> is
 
     public bool IsUnused => SealCount == 0 && newest.Count == 0 && Limit == PendingKey.Lowest;
 
-    /// <summary>Those that are in memory behind one key and up to another, in order, marks of removal included. A copy.</summary>
+    /// <summary>Returns a sorted copy of the in-memory entries in <c>(after, upTo]</c>, including tombstones.</summary>
     public PendingEntry[] Between(PendingKey after, PendingKey upTo) =>
         Unwritten.Count == 0 ? NewestBetween(after, upTo) : [.. PendingMerge.Of([NewestBetween(after, upTo), .. Unwritten.Reverse().Select(seal => Behind(seal, after).TakeWhile(entry => entry.Key <= upTo))])];
 
-    /// <summary>The lowest key in memory behind another one; null when there is none.</summary>
+    /// <summary>Returns the lowest in-memory key after the given one, or null.</summary>
     public PendingKey? FirstAfter(PendingKey after) =>
         Unwritten.Select(seal => Behind(seal, after)).Append(newest.After(after)).Min(static entries => entries.Select(static entry => (PendingKey?)entry.Key).FirstOrDefault());
 
-    /// <summary>Without what is sealed.</summary>
+    /// <summary>Returns the unsealed entries in <c>(after, upTo]</c>.</summary>
     internal PendingEntry[] NewestBetween(PendingKey after, PendingKey upTo) => [.. newest.After(after).TakeWhile(entry => entry.Key <= upTo)];
 
     /// <summary>The value of an entry that is in memory; empty when it is not, or removed.</summary>
@@ -39,7 +39,7 @@ public sealed partial class PendingEntries(Func<PendingKey, PendingKey, bool> is
 
     internal void Put(PendingKey key, ReadOnlyMemory<byte> value) => Set(new PendingEntry(key, value));
 
-    /// <summary>Also of an entry that may be in a file.</summary>
+    /// <summary>Removes an entry, using a tombstone if it may be in a file.</summary>
     internal void Remove(PendingKey key)
     {
         if (SealCount == 0)
@@ -52,8 +52,8 @@ public sealed partial class PendingEntries(Func<PendingKey, PendingKey, bool> is
         }
     }
 
-    /// <summary>Everything that the rule calls gone under the limit is forgotten. The limit never goes back.</summary>
-    /// <param name="inMemory">Those of them that may be in memory.</param>
+    /// <summary>Advances the limit and drops the entries that it expires. A lower limit is ignored.</summary>
+    /// <param name="inMemory">The expired keys that may be in memory.</param>
     internal void LeaveBehind(PendingKey limit, IEnumerable<PendingKey> inMemory)
     {
         LeaveBehind(limit);
@@ -73,7 +73,7 @@ public sealed partial class PendingEntries(Func<PendingKey, PendingKey, bool> is
         }
     }
 
-    /// <summary>The state in a section: what is sealed stands there as a number.</summary>
+    /// <summary>Captures the state for a snapshot section. Sealed entries are represented by the seal count.</summary>
     internal Action<IBufferWriter<byte>> Freeze()
     {
         (Action<IBufferWriter<byte>> seals, Action<IBufferWriter<byte>> times, PendingEntry[] entries) = (FreezeSeals(), FreezeReturns(), [.. newest]);
@@ -91,7 +91,7 @@ public sealed partial class PendingEntries(Func<PendingKey, PendingKey, bool> is
         };
     }
 
-    /// <summary>Fills the empty map. Breaks the reader when the bytes are no such state.</summary>
+    /// <summary>Loads the empty map. Marks the reader as broken if the data is malformed.</summary>
     internal void Read(ref FieldReader from)
     {
         ReadSeals(ref from);
@@ -120,7 +120,7 @@ public sealed partial class PendingEntries(Func<PendingKey, PendingKey, bool> is
         bytes = 0;
     }
 
-    /// <summary>What waits to be written, behind a key and as far as it still counts.</summary>
+    /// <summary>Returns an unwritten seal's live entries after a key.</summary>
     private IEnumerable<PendingEntry> Behind(SealedEntries seal, PendingKey after) => ((SortedEntries)seal.Entries).After(after).Where(entry => !IsGone(seal.Number, entry.Key));
 
     private void Set(in PendingEntry entry) => bytes += SizeOf(entry) - SizeOf(newest.Set(entry));

@@ -5,27 +5,30 @@ using GoQueue.Core.Fields;
 namespace GoQueue.Partitions.Pending;
 
 /// <summary>
-/// What a part keeps for long, as far as it is not in memory: entries that were sealed, and the limit behind which they count no more. The fold never reads them back: a leader that has to know
-/// an older entry looks it up, and what it decides carries what the fold needs.
+/// Tracks a part's sealed entries and the limit up to which entries have expired. Applying the log never reads sealed entries. The leader
+/// looks them up when needed and puts the required data into the record that it appends.
 /// </summary>
-/// <param name="isGone">Whether an entry is left behind, by its key and the part's <see cref="Limit"/>: so a part that takes its entries in order does not have to remove them one by one. Also asked by other threads.</param>
+/// <param name="isGone">
+/// Returns whether a key has expired under the part's <see cref="Limit"/>, so that entries consumed in order need no individual removal.
+/// Must be thread-safe.
+/// </param>
 public abstract class PendingSeals(Func<PendingKey, PendingKey, bool> isGone)
 {
     private readonly List<SealedEntries> unwritten = [];
 
-    /// <summary>How often entries were sealed: the files hold those.</summary>
+    /// <summary>The number of seals so far, whose entries the files hold.</summary>
     public long SealCount { get; private set; }
 
-    /// <summary>The part has left everything behind that its rule calls gone under it.</summary>
+    /// <summary>The expiry limit. Entries for which <c>isGone</c> is true under it no longer exist.</summary>
     public PendingKey Limit { get; private set; } = PendingKey.Lowest;
 
     /// <summary>Sealed, and waiting to be written; the oldest first. Not part of the state.</summary>
     public IReadOnlyList<SealedEntries> Unwritten => unwritten;
 
-    /// <summary>No file holds anything that still counts: a snapshot of the state is all of it.</summary>
+    /// <summary>Whether no file holds a live entry, so that a snapshot alone contains the whole state.</summary>
     public bool IsInMemory => SealCount == 0 || isGone(LastSealed, Limit);
 
-    /// <summary>Single keys are looked for, most of which are not there.</summary>
+    /// <summary>Whether the files serve point lookups, most of which miss.</summary>
     public virtual bool IsSearched => false;
 
     private protected Func<PendingKey, PendingKey, bool> Rule => isGone;
@@ -33,34 +36,34 @@ public abstract class PendingSeals(Func<PendingKey, PendingKey, bool> isGone)
     /// <summary>The highest key that was ever sealed.</summary>
     private PendingKey LastSealed { get; set; } = PendingKey.Lowest;
 
-    /// <summary>Which entries are gone, as they are now.</summary>
+    /// <summary>Captures the current expiry limits.</summary>
     public virtual PendingLimits FreezeLimits() => new(isGone, Limit);
 
-    /// <summary>The oldest of <see cref="Unwritten"/> is in its file.</summary>
+    /// <summary>Releases the oldest seal in <see cref="Unwritten"/> after its file is written.</summary>
     public void Written()
     {
         (unwritten[0].Entries as IDisposable)?.Dispose();
         unwritten.RemoveAt(0);
     }
 
-    /// <summary>This state is not one to be kept: what was sealed is made again from another snapshot.</summary>
+    /// <summary>Discards the unwritten seals of a provisional state, which another snapshot will replace.</summary>
     public void ForgetUnwritten() => unwritten.Clear();
 
-    /// <summary>The limit never goes back.</summary>
+    /// <summary>Advances the limit. A lower value is ignored.</summary>
     private protected void LeaveBehind(PendingKey limit) => Limit = limit > Limit ? limit : Limit;
 
-    /// <summary>The only exception: from now on another limit holds. The part sees to it that older seals keep theirs.</summary>
+    /// <summary>Sets the limit, even to a lower value. The caller must preserve the old limit for earlier seals.</summary>
     private protected void SetLimit(PendingKey limit) => Limit = limit;
 
-    /// <param name="entries">By rising key, none twice, at least one. Read by the thread that writes them.</param>
-    /// <param name="last">No key among them is higher.</param>
+    /// <param name="entries">At least one entry, sorted by unique key. Read by the writer thread.</param>
+    /// <param name="last">An upper bound on their keys.</param>
     private protected void Seal(IReadOnlyCollection<PendingEntry> entries, PendingKey last)
     {
         unwritten.Add(new SealedEntries(++SealCount, entries));
         LastSealed = last > LastSealed ? last : LastSealed;
     }
 
-    /// <summary>What is sealed stands in a section as a number.</summary>
+    /// <summary>Captures the seal count, last sealed key and limit for a snapshot section.</summary>
     private protected Action<IBufferWriter<byte>> FreezeSeals()
     {
         (long seals, PendingKey lastSealed, PendingKey limit) = (SealCount, LastSealed, Limit);

@@ -4,10 +4,10 @@ using GoQueue.Core;
 
 namespace GoQueue.Partitions.Pending;
 
-/// <summary>Entries by rising key, none twice. They stand in short lists, one behind the other: a tree would be an object for each entry, which the collector has to follow and to move.</summary>
+/// <summary>A sorted map stored as a list of small pages. A tree would need one object per entry for the GC to trace and move.</summary>
 internal sealed class SortedEntries : IReadOnlyCollection<PendingEntry>
 {
-    /// <summary>A new entry moves half of its page.</summary>
+    /// <summary>Small, because an insert shifts half a page on average.</summary>
     private const int PageEntries = 32;
 
     private readonly List<List<PendingEntry>> pages = []; // none is empty
@@ -20,7 +20,7 @@ internal sealed class SortedEntries : IReadOnlyCollection<PendingEntry>
 
     public PendingEntry? Find(PendingKey key) => PlaceOf(key) is (int page, int at and >= 0) ? pages[page][at] : null;
 
-    /// <summary>Answers the entry whose place it takes.</summary>
+    /// <summary>Inserts an entry and returns the one that it replaced, if any.</summary>
     public PendingEntry? Set(in PendingEntry entry)
     {
         (int page, int at) = PlaceOf(entry.Key);
@@ -47,7 +47,7 @@ internal sealed class SortedEntries : IReadOnlyCollection<PendingEntry>
         return null;
     }
 
-    /// <summary>Answers the entry that was there.</summary>
+    /// <summary>Removes and returns the entry, if present.</summary>
     public PendingEntry? Remove(PendingKey key)
     {
         if (PlaceOf(key) is not (int page, int at and >= 0))
@@ -73,7 +73,7 @@ internal sealed class SortedEntries : IReadOnlyCollection<PendingEntry>
         return removed;
     }
 
-    /// <summary>Those behind a key. Nothing may change while they are read.</summary>
+    /// <summary>Enumerates the entries after a key. The map must not change meanwhile.</summary>
     public IEnumerable<PendingEntry> After(PendingKey key)
     {
         (int page, int at) = PlaceOf(key);
@@ -95,7 +95,7 @@ internal sealed class SortedEntries : IReadOnlyCollection<PendingEntry>
         }
     }
 
-    /// <summary>Its page, and its place there; the complement of the place where it would go when it is not there.</summary>
+    /// <summary>Returns a key's page and index, or the bitwise complement of its insertion index if it is absent.</summary>
     private (int Page, int At) PlaceOf(PendingKey key)
     {
         if (pages.Count == 0)
@@ -108,7 +108,7 @@ internal sealed class SortedEntries : IReadOnlyCollection<PendingEntry>
         return (page, CollectionsMarshal.AsSpan(pages[page]).BinarySearch(new Sought(key)));
     }
 
-    /// <summary>Makes room in a full page, and answers where that place is now. Keys that rise leave full pages behind.</summary>
+    /// <summary>Splits a full page and returns the new insertion point. Ascending inserts leave full pages.</summary>
     private (int Page, int At) Split(int page, int at)
     {
         List<PendingEntry> full = pages[page], behind = new(PageEntries);

@@ -3,7 +3,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Partitions.Producers;
 
-/// <summary>What is remembered of one appended batch: enough to recognise an exact repeat and to answer it as the first time.</summary>
+/// <summary>The metadata of an appended batch, enough to detect an exact duplicate and return the original response.</summary>
 internal readonly record struct BatchTrace(int BaseSequence, int LastOffsetDelta, Offset BaseOffset, UnixMillis MaxTimestamp)
 {
     /// <summary>One more than the sequence of the last record. A compacted batch keeps its delta, so it keeps this too, even when empty.</summary>
@@ -12,7 +12,7 @@ internal readonly record struct BatchTrace(int BaseSequence, int LastOffsetDelta
     public Offset LastOffset => BaseOffset + LastOffsetDelta;
 }
 
-/// <summary>The last batches of one producer in place, so that remembering one more allocates nothing.</summary>
+/// <summary>An inline array of a producer's latest batches, which avoids allocation.</summary>
 [InlineArray(ProducerEntry.RememberedBatches)]
 internal struct BatchTraces
 {

@@ -2,22 +2,22 @@ using GoQueue.Core;
 
 namespace GoQueue.Partitions.Producers;
 
-/// <summary>What is to happen with a batch.</summary>
+/// <summary>The outcome of the idempotence check for a batch.</summary>
 public enum ProducerVerdict
 {
     /// <summary>Append it.</summary>
     Accept = 0,
 
-    /// <summary>It is in the log already; answer with the offsets of the first attempt and append nothing.</summary>
+    /// <summary>The batch is already in the log. Return the original offsets and append nothing.</summary>
     Duplicate = 1,
 
-    /// <summary>Answer the error and append nothing.</summary>
+    /// <summary>Return the error and append nothing.</summary>
     Refuse = 2,
 }
 
 /// <summary>
-/// The answer of <see cref="PartitionState.Decide"/>. Accept carries nothing, Duplicate the place of the first attempt, Refuse the error.
-/// A value, so that deciding allocates only when it refuses.
+/// The result of <see cref="PartitionState.Decide"/>. A duplicate carries the original's offsets, and a rejection carries the error. A
+/// struct, so that only rejections allocate.
 /// </summary>
 public readonly record struct ProducerDecision
 {
@@ -41,7 +41,7 @@ public readonly record struct ProducerDecision
     /// <summary>Largest timestamp of the first attempt as stored, with <see cref="ProducerVerdict.Duplicate"/>.</summary>
     public UnixMillis Timestamp { get; }
 
-    /// <summary>The refusal, with <see cref="ProducerVerdict.Refuse"/>.</summary>
+    /// <summary>The error, with <see cref="ProducerVerdict.Refuse"/>.</summary>
     public Error Error { get; }
 
     public bool IsAccept => Verdict == ProducerVerdict.Accept;

@@ -4,13 +4,12 @@ using GoQueue.Core.Records;
 namespace GoQueue.Partitions.Producers;
 
 /// <summary>
-/// State of one producer in one partition (semantics I1): epoch, the last five batches, and how many sequence numbers before the next
-/// expected one are known to be in the log without a hole. Exists only once a batch was applied, so there is always a newest one.
+/// One producer's state in one partition (I1): its epoch, its last five batches, and the length of the gap-free sequence run before the
+/// next expected number. An entry always has at least one batch.
 /// </summary>
 /// <remarks>
-/// The unbroken length is what tells an old repeat from a batch that never arrived: after the state of a producer expired, any sequence
-/// starts a new run (I3); a lower number that turns up later may be an earlier batch in flight that was overtaken, and to call it a
-/// duplicate would lose it silently.
+/// The run length distinguishes an old duplicate from a batch that never arrived. After producer state expires, any sequence starts a new
+/// run (I3). A lower sequence that arrives later may be a reordered batch, and treating it as a duplicate would silently lose it.
 /// </remarks>
 internal struct ProducerEntry
 {
@@ -27,7 +26,9 @@ internal struct ProducerEntry
     /// <summary>Batches remembered, 1 to <see cref="RememberedBatches"/>.</summary>
     public int BatchCount { get; private set; }
 
-    /// <summary>Sequence numbers without a hole up to the newest; stops counting at <see cref="SequenceNumbers.HalfSpace"/>.</summary>
+    /// <summary>
+    /// The length of the gap-free sequence run up to the newest batch, capped at <see cref="SequenceNumbers.HalfSpace"/>.
+    /// </summary>
     public int UnbrokenLength { get; private set; }
 
     public readonly int NextSequence => batches[newest].NextSequence;
@@ -56,7 +57,7 @@ internal struct ProducerEntry
     public static BatchTrace TraceOf(in RecordBatchHeader batch) =>
         new(batch.BaseSequence, batch.LastOffsetDelta, batch.BaseOffset, batch.MaxTimestamp);
 
-    /// <summary>Number <paramref name="age"/> back from the newest, which is 0.</summary>
+    /// <summary>Returns the batch <paramref name="age"/> steps before the newest; 0 is the newest.</summary>
     public readonly BatchTrace Batch(int age) => batches[(newest + RememberedBatches - age) % RememberedBatches];
 
     public void Remember(in BatchTrace batch)
@@ -67,15 +68,15 @@ internal struct ProducerEntry
         UnbrokenLength = (int)Math.Min((long)UnbrokenLength + batch.LastOffsetDelta + 1, SequenceNumbers.HalfSpace);
     }
 
-    /// <summary>All that is known, with a newer epoch.</summary>
+    /// <summary>Returns a copy with a newer epoch.</summary>
     public readonly ProducerEntry At(short epoch) => this with { Epoch = epoch };
 
-    /// <summary>The next batch of this epoch, or the first of a newer one (I1, I3).</summary>
+    /// <summary>Returns whether this is the next batch of the current epoch or the first of a newer one (I1, I3).</summary>
     public readonly bool IsInSequence(short epoch, int baseSequence) =>
         epoch == Epoch ? baseSequence == NextSequence : epoch > Epoch && baseSequence == 0;
 
-    /// <summary>Judges a batch of this producer; the fields were checked to be non-negative.</summary>
-    /// <param name="since">The first epoch of a client whose sequences go on in the next ones; -1 for others.</param>
+    /// <summary>Classifies a batch from this producer. The batch fields must be non-negative.</summary>
+    /// <param name="since">The first epoch of a client whose sequences continue across epochs; otherwise -1.</param>
     public readonly ProducerDecision Decide(short epoch, int baseSequence, int lastOffsetDelta, short since)
     {
         if (since >= 0 && since <= Epoch && Epoch < epoch)

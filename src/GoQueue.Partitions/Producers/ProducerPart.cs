@@ -8,23 +8,23 @@ using GoQueue.Partitions.Parts;
 namespace GoQueue.Partitions.Producers;
 
 /// <summary>
-/// Idempotent producers (semantics I1 to I5). The only part that is folded ahead of the append, because the next batch of a group is judged against it; so it
-/// is the only one that takes back. Producers are forgotten by a state record, which marks the time as well: whoever has not appended since a mark that is
-/// older than the idle time is named by the next.
+/// Idempotent producer state (I1 to I5). It is applied before the append and supports rollback, because each batch of a group commit is
+/// checked against it. Producers expire through timestamped state records called marks: a new mark expires the producers that have not
+/// appended since a mark older than the idle time.
 /// </summary>
 internal sealed class ProducerPart(int maxProducers) : IStatePart
 {
     public const short SectionNumber = 1;
 
-    /// <summary>Marks within one idle time, and how precise it is kept.</summary>
+    /// <summary>Marks per idle period, which sets the precision of expiry.</summary>
     private const int MarksPerIdleTime = 16;
 
-    /// <summary>More are kept only when the idle time was made longer; then the oldest go, and producers with them stay a little longer.</summary>
+    /// <summary>Exceeded only after the idle time is increased. The oldest marks are then dropped, which delays expiry slightly.</summary>
     private const int MaxMarks = 4 * MarksPerIdleTime;
 
     private readonly ProducerTable producers = new();
     private readonly List<TimeMark> marks = [];
-    private UnixMillis unmarkedSince = UnixMillis.None; // not folded: when this leader first saw that a mark will be needed
+    private UnixMillis unmarkedSince = UnixMillis.None; // not replicated: when this leader first saw that a mark is needed
 
     public short Section => SectionNumber;
 
@@ -40,7 +40,7 @@ internal sealed class ProducerPart(int maxProducers) : IStatePart
 
     public void RollbackTo(StateMark mark) => producers.RollbackTo(mark);
 
-    /// <param name="since">The first epoch of a client whose sequences go on in the next ones; -1 for others.</param>
+    /// <param name="since">The first epoch of a client whose sequences continue across epochs; otherwise -1.</param>
     public ProducerDecision Decide(in RecordBatchHeader header, short since)
     {
         if (!CarriesSequence(header))
@@ -70,14 +70,14 @@ internal sealed class ProducerPart(int maxProducers) : IStatePart
                 + $"{header.ProducerId} has {header.BaseSequence}"); // T4
         }
 
-        // I3: nothing is known, so any sequence is as good as the next one.
+        // I3: accept any sequence from an unknown producer.
         return producers.Count < maxProducers
             ? ProducerDecision.Accept()
             : ProducerDecision.Refuse(ErrorCode.Overloaded,
                 $"the partition has reached the limit of {producers.Count} producers; retry after idle producers have expired");
     }
 
-    /// <summary>False when the batch was out of line.</summary>
+    /// <summary>Applies a batch. Returns false if it was out of sequence.</summary>
     public bool Apply(in RecordBatchHeader stamped)
     {
         if (!CarriesSequence(stamped))
@@ -101,7 +101,7 @@ internal sealed class ProducerPart(int maxProducers) : IStatePart
             return isFirst;
         }
 
-        // In a transaction a sequence may go on from the one before; where it began anew, it did so at 0.
+        // A transaction either continues the previous transaction's sequence or restarts at 0.
         bool goesOn = stamped.IsTransactional && stamped.ProducerEpoch > known.Epoch && batch.BaseSequence > 0 && batch.BaseSequence == known.NextSequence;
         bool inSequence = goesOn || known.IsInSequence(stamped.ProducerEpoch, batch.BaseSequence);
         ref ProducerEntry entry = ref producers.Change(stamped.ProducerId);
@@ -120,8 +120,8 @@ internal sealed class ProducerPart(int maxProducers) : IStatePart
     }
 
     /// <summary>
-    /// The mark that is due now, or null: when there is somebody to forget, or somebody has appended since the last mark and an interval has passed. So a partition
-    /// at rest gets one more of each, and then none.
+    /// Returns a mark if a producer can expire, or if one has appended since the last mark and an interval has passed. Otherwise returns
+    /// null. An idle partition thus gets one mark of each kind and then none.
     /// </summary>
     public SharedBuffer? MarkDue(UnixMillis now, TimeSpan idle)
     {
@@ -150,7 +150,7 @@ internal sealed class ProducerPart(int maxProducers) : IStatePart
     }
 
     /// <param name="now">The leader's clock.</param>
-    /// <param name="forgotten">Producers whose last batch lies below go; none when nobody goes.</param>
+    /// <param name="forgotten">Producers whose last batch is below this offset expire. None expires no producer.</param>
     public static SharedBuffer WriteMark(UnixMillis now, Offset forgotten)
     {
         Span<byte> value = stackalloc byte[sizeof(long)];
@@ -196,8 +196,8 @@ internal sealed class ProducerPart(int maxProducers) : IStatePart
     public bool TryRead(short version, ReadOnlySpan<byte> section) => ProducerSection.TryRead(version, section, marks, producers);
 
     /// <summary>
-    /// Of a marker, or of state records that take part in a transaction. A marker carries a higher epoch than its transaction (T5), so what is written or enlisted behind it is fenced; one that is
-    /// there already is answered when that is committed. It stands at or before the oldest batch that is remembered.
+    /// Classifies a marker or transactional state records. A marker has a higher epoch than its transaction (T5), so it fences later
+    /// writes. A duplicate marker is acknowledged once the original commits; the original is at or before the oldest remembered batch.
     /// </summary>
     private ProducerDecision DecideOfTransaction(in RecordBatchHeader header)
     {
@@ -221,7 +221,10 @@ internal sealed class ProducerPart(int maxProducers) : IStatePart
                 + $"producer is at epoch {known.Epoch}");
     }
 
-    /// <summary>The marker counts as a batch before sequence 0, or as one without records where the sequence goes on: the next transaction begins there, and idle producers are forgotten all the same.</summary>
+    /// <summary>
+    /// Records a marker as the batch before sequence 0, or as an empty batch if the sequence continues. This sets the next transaction's
+    /// first sequence and keeps idle expiry working.
+    /// </summary>
     private bool EndTransaction(in RecordBatchHeader marker)
     {
         if (marker.ProducerEpoch < 0)
@@ -240,7 +243,8 @@ internal sealed class ProducerPart(int maxProducers) : IStatePart
 
         if (marker.BaseSequence == SequenceNumbers.Kept)
         {
-            // Batches of the transaction before are no repeats any more: what comes with their sequences now is either late or another message, and neither may be called stored.
+            // Forget the previous transaction's batches. A batch with their sequences is now either late or different, and must not be
+            // acknowledged as a duplicate.
             ended = ProducerEntry.StartingWith(marker.ProducerId, marker.ProducerEpoch, new BatchTrace(known.NextSequence, -1, marker.BaseOffset, marker.MaxTimestamp));
         }
 
@@ -256,7 +260,10 @@ internal sealed class ProducerPart(int maxProducers) : IStatePart
     private bool HasSaneSequence(in RecordBatchHeader batch) =>
         batch.ProducerEpoch >= 0 && SequenceOf(batch) >= 0 && batch.LastOffsetDelta >= 0;
 
-    /// <summary>In a transaction a batch may leave it open (-1): it is the next one then, and not recognised when it is repeated.</summary>
+    /// <summary>
+    /// Returns the batch's base sequence. A transactional batch may omit it (-1); it then gets the next sequence, and its retries are not
+    /// detected.
+    /// </summary>
     private int SequenceOf(in RecordBatchHeader batch)
     {
         if (batch.BaseSequence != -1 || !batch.IsTransactional)

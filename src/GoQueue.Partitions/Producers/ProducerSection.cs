@@ -13,7 +13,7 @@ internal static class ProducerSection
 {
     public const short Version = 1;
 
-    /// <summary>All that a snapshot of format version 1 held: no marks, and with each producer the time of its last append, which nothing looks at any more.</summary>
+    /// <summary>The layout of snapshot format version 1: no marks, and a now unused last-append time per producer.</summary>
     public const short WithAppendTimes = 0;
 
     private const int MarkSize = 8 + 8;
@@ -44,7 +44,7 @@ internal static class ProducerSection
         }
     }
 
-    /// <summary>Fills empty ones. False when the bytes are cut short or break a rule.</summary>
+    /// <summary>Reads a section into empty collections. Returns false if it is truncated or invalid.</summary>
     public static bool TryRead(short version, ReadOnlySpan<byte> section, List<TimeMark> marks, ProducerTable producers)
     {
         FieldReader reader = new(section);
@@ -124,7 +124,10 @@ internal static class ProducerSection
         return true;
     }
 
-    /// <summary>The batches follow each other in sequence. Offsets and times may be anything: apply took what the log said.</summary>
+    /// <summary>
+    /// Reads batches and checks that their sequences are contiguous. Offsets and timestamps are unchecked, because applying the log accepts
+    /// any.
+    /// </summary>
     private static bool TryReadBatches(ref FieldReader reader, scoped Span<BatchTrace> batches, out long remembered)
     {
         remembered = 0;

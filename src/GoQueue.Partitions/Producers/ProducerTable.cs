@@ -5,9 +5,8 @@ using GoQueue.Core;
 namespace GoQueue.Partitions.Producers;
 
 /// <summary>
-/// The producers of a partition by id, with undo. Entries live in pages of values and are reused, so a known producer costs no allocation. A frozen page is
-/// copied before it changes: a snapshot of any size takes no longer than copying the list of pages. The order in the table depends on its history and is
-/// never shown: whoever writes it sorts by id.
+/// A partition's producers by id, with undo. Entries are structs in reusable pages, so a known producer causes no allocation. Pages are
+/// copy-on-write, so a snapshot copies only the page list. Entry order depends on history, so serialization sorts by id.
 /// </summary>
 internal sealed class ProducerTable
 {
@@ -23,7 +22,7 @@ internal sealed class ProducerTable
 
     public int Count => slotById.Count;
 
-    /// <summary>All entries, in no order; those without batches are free places.</summary>
+    /// <summary>All entries, unordered. Entries without batches are free slots.</summary>
     public ReadOnlySpan<ProducerEntry[]> Pages => pages;
 
     /// <summary>The entry, or a null reference. Valid until the next change of the table.</summary>
@@ -37,7 +36,7 @@ internal sealed class ProducerTable
         return ref Unsafe.NullRef<ProducerEntry>();
     }
 
-    /// <summary>The place of a known producer's entry, to be changed; what it was is remembered for undo.</summary>
+    /// <summary>Returns a writable reference to a known producer's entry, after saving it for undo.</summary>
     public ref ProducerEntry Change(ProducerId id)
     {
         ref ProducerEntry entry = ref Writable(slotById[id.Value]);
@@ -51,7 +50,7 @@ internal sealed class ProducerTable
         Put(entry);
     }
 
-    /// <summary>Forgets those whose last batch lies below the offset. Cannot be taken back.</summary>
+    /// <summary>Removes the producers whose last batch is below the offset. Cannot be undone.</summary>
     public void RemoveBelow(Offset offset)
     {
         Undo.Void();
@@ -67,7 +66,7 @@ internal sealed class ProducerTable
         }
     }
 
-    /// <summary>Takes back every change since the mark, newest first.</summary>
+    /// <summary>Undoes every change since the mark, newest first.</summary>
     public void RollbackTo(StateMark mark)
     {
         foreach (ref readonly UndoLog.Step step in Undo.NewestFirst(mark))
@@ -85,7 +84,7 @@ internal sealed class ProducerTable
         Undo.Clear();
     }
 
-    /// <summary><see cref="Pages"/> as they are now, for any thread and as long as it likes.</summary>
+    /// <summary>Returns an immutable snapshot of <see cref="Pages"/> that any thread may keep.</summary>
     public ProducerEntry[][] Freeze()
     {
         isFrozen.AsSpan().Fill(true);

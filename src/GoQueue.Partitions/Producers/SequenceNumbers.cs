@@ -6,13 +6,13 @@ namespace GoQueue.Partitions.Producers;
 /// </summary>
 internal static class SequenceNumbers
 {
-    /// <summary>Of a batch that has none.</summary>
+    /// <summary>The value for a batch without a sequence.</summary>
     public const int None = -1;
 
-    /// <summary>Of a marker behind which the producer's sequence goes on, instead of beginning again at 0.</summary>
+    /// <summary>The value for a marker after which the sequence continues instead of restarting at 0.</summary>
     public const int Kept = -2;
 
-    /// <summary>The largest distance that still has a direction.</summary>
+    /// <summary>The largest distance at which two sequences can be ordered.</summary>
     public const int HalfSpace = 1 << 30;
 
     /// <summary>The sequence <paramref name="count"/> steps after <paramref name="sequence"/>.</summary>

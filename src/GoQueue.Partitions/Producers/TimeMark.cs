@@ -2,5 +2,5 @@ using GoQueue.Core;
 
 namespace GoQueue.Partitions.Producers;
 
-/// <summary>What is below the offset was appended at this time or before, by the clock of a leader.</summary>
+/// <summary>States that all records below the offset were appended by this time, on the leader's clock.</summary>
 internal readonly record struct TimeMark(Offset Offset, UnixMillis Time);

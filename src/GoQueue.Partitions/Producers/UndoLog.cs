@@ -4,8 +4,8 @@ using GoQueue.Core;
 namespace GoQueue.Partitions.Producers;
 
 /// <summary>
-/// What entries were before they changed, since the last mark. Nothing is recorded before the first mark, so replay costs nothing. Bounded:
-/// beyond <see cref="MaxSteps"/> the mark is void, and rolling back to it is a broken rule of the caller.
+/// Records the previous values of entries changed since the last mark. Nothing is recorded before the first mark, so replay pays nothing.
+/// After <see cref="MaxSteps"/> changes the mark is invalid, and rolling back to it violates an invariant.
 /// </summary>
 internal sealed class UndoLog
 {
@@ -36,7 +36,7 @@ internal sealed class UndoLog
 
     public void Clear() => steps.Clear();
 
-    /// <summary>What follows cannot be taken back; there is no good mark until the next.</summary>
+    /// <summary>Invalidates the current mark and stops recording until the next one.</summary>
     public void Void()
     {
         isRecording = false;
@@ -59,7 +59,7 @@ internal sealed class UndoLog
         steps.Add(step);
     }
 
-    /// <summary>One change: the entry as it was before, or, when there was none, the entry that came.</summary>
+    /// <summary>One change: the entry's previous value, or the new entry if it was added.</summary>
     public readonly struct Step(in ProducerEntry entry, bool wasAdded)
     {
         public readonly ProducerEntry Entry = entry;

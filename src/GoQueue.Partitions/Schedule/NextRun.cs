@@ -2,8 +2,10 @@ using GoQueue.Core;
 
 namespace GoQueue.Partitions.Schedule;
 
-/// <summary>The run of a recurring schedule behind the one that is about to be shown.</summary>
-/// <param name="Schedule">As it is before.</param>
-/// <param name="DueAt">When the rule has it.</param>
-/// <param name="WaitsUntil">Its place among the messages that wait: not before that time, and behind all that is shown along with the run before.</param>
+/// <summary>The run of a recurring schedule that follows the one being delivered.</summary>
+/// <param name="Schedule">The schedule before the update.</param>
+/// <param name="DueAt">The run time according to the recurrence rule.</param>
+/// <param name="WaitsUntil">
+/// The run's time in the delivery order: not before its due time, and after all messages delivered with the previous run.
+/// </param>
 public readonly record struct NextRun(RecurringSchedule Schedule, UnixMillis DueAt, UnixMillis WaitsUntil);

@@ -2,11 +2,17 @@ using GoQueue.Core;
 
 namespace GoQueue.Partitions.Schedule;
 
-/// <summary>Publishes its message again and again. Its next run waits among the delayed messages, under the schedule's id.</summary>
-/// <param name="Id">The offset of the record that made it.</param>
-/// <param name="Rule">Says when it is due. Only leaders read it: time zones change, and the fold must not.</param>
+/// <summary>
+/// A schedule that publishes its message repeatedly. Its next run is stored as a delayed message under the schedule's id.
+/// </summary>
+/// <param name="Id">The offset of the record that created the schedule.</param>
+/// <param name="Rule">
+/// The encoded recurrence rule. Only leaders evaluate it, because time zone data changes and replay must be deterministic.
+/// </param>
 /// <param name="Batch">A record batch with its one message.</param>
-/// <param name="DueAt">When the rule has the next run.</param>
-/// <param name="Run">The next run among those that wait: later than the rule says when something behind it has been delivered already.</param>
-/// <param name="RunBefore">The run before. It still waits when a leader died between the record of the next run and the message.</param>
+/// <param name="DueAt">The next run time according to the rule.</param>
+/// <param name="Run">The next run's key. It is later than the due time if later messages have already been delivered.</param>
+/// <param name="RunBefore">
+/// The previous run's key. That run is still pending if the leader failed between writing the next-run record and the message.
+/// </param>
 public sealed record RecurringSchedule(Offset Id, string Name, ReadOnlyMemory<byte> Rule, ReadOnlyMemory<byte> Batch, UnixMillis DueAt, PendingKey Run, PendingKey RunBefore);

@@ -5,8 +5,9 @@ using GoQueue.Core;
 namespace GoQueue.Partitions.Schedule;
 
 /// <summary>
-/// Each scheduled message has two entries: one by due time and offset, which holds it and gives the order of delivery, and one by offset and due time, to find it when only its offset
-/// is known. One that its publisher gave a schedule key has a third, by the hash of that and due time. The second kind begins with a negative number, the third with a lower one than any offset gives.
+/// Builds the keys of delayed messages. Each message has an entry by due time and offset, which holds the message and defines delivery
+/// order, and an index entry by offset and due time. A message with a schedule key has a third entry, by key hash and due time. Offset keys
+/// start with a negative number, and hash keys sort below all offset keys.
 /// </summary>
 public static class ScheduleKeys
 {
@@ -17,15 +18,15 @@ public static class ScheduleKeys
 
     public static PendingKey ById(Offset id, UnixMillis dueAt) => new(~id.Value, dueAt.Value);
 
-    /// <summary>Where the hash of a schedule key stands in a record that has none.</summary>
+    /// <summary>The hash value for a message without a schedule key.</summary>
     public const long NoHash = -1;
 
     private const long HashMask = (1L << 62) - 1;
 
-    /// <param name="hash">Of the schedule key.</param>
+    /// <param name="hash">The hash of the schedule key.</param>
     public static PendingKey ByHash(long hash, UnixMillis dueAt) => new(long.MinValue + hash, dueAt.Value);
 
-    /// <summary>62 bits of SHA-256: nobody finds two keys that share it.</summary>
+    /// <summary>Returns 62 bits of the key's SHA-256 hash. Collisions are assumed not to occur.</summary>
     public static long HashOf(ReadOnlySpan<byte> scheduleKey)
     {
         if (scheduleKey.IsEmpty)
@@ -38,12 +39,12 @@ public static class ScheduleKeys
         return BinaryPrimitives.ReadInt64BigEndian(hash) & HashMask;
     }
 
-    /// <summary>Behind every message that is due at that time.</summary>
+    /// <summary>Returns the key that sorts after every message due at that time.</summary>
     public static PendingKey EndOf(UnixMillis dueAt) => new(dueAt.Value, long.MaxValue);
 
-    /// <summary>Messages leave in their order: all up to the limit have left. Of those by hash only the time is known here.</summary>
+    /// <summary>Returns whether the key's message is at or below the delivery limit. Hash keys are compared by due time only.</summary>
     internal static bool IsGone(PendingKey key, PendingKey limit) => key.First <= long.MinValue + HashMask ? key.Second < limit.First : (key.First >= 0 ? key : Other(key)) <= limit;
 
-    /// <summary>The key by time of a message from that by offset, and the other way round.</summary>
+    /// <summary>Converts a message's time key to its offset key, or the reverse.</summary>
     internal static PendingKey Other(PendingKey key) => key.First >= 0 ? new PendingKey(~key.Second, key.First) : new PendingKey(key.Second, ~key.First);
 }

@@ -6,18 +6,19 @@ using GoQueue.Core.Fields;
 namespace GoQueue.Partitions.Schedule;
 
 /// <summary>
-/// Recurring schedules. The record that names the next run stands before the batch that shows the one that is due, in the same write. So each run is there once, whatever is left of that write:
-/// without the batch both wait, and the next leader sees that the first has its successor.
+/// Recurring schedules. The next-run record precedes the batch that delivers the due run, in the same write. Each run therefore happens
+/// exactly once even after a partial write: without the batch both runs are pending, and the next leader sees that the first already has a
+/// successor.
 /// </summary>
 public sealed partial class SchedulePart
 {
-    /// <summary>Of a topic and so of a partition.</summary>
+    /// <summary>Maximum schedules per topic, and therefore per partition.</summary>
     public const int MaxRecurring = 1000;
 
     private const int MaxNameLength = 249;
     private const int RecurringHead = 8 + 2 + 4 + 4 + 8 + 16 + 16;
 
-    /// <summary>By their ids. An image: good on any thread.</summary>
+    /// <summary>The schedules by id. Immutable, so it can be used on any thread.</summary>
     public ImmutableSortedDictionary<long, RecurringSchedule> Recurring { get; private set; } = ImmutableSortedDictionary<long, RecurringSchedule>.Empty;
 
     private bool TryCreate(ref FieldReader from, Offset id)
@@ -35,7 +36,7 @@ public sealed partial class SchedulePart
         return !from.IsBroken;
     }
 
-    /// <summary>Nothing happens when the schedule was deleted, or has this run already.</summary>
+    /// <summary>Advances a schedule to its next run. Has no effect if it was deleted or has already advanced.</summary>
     private bool TryGoOn(ref FieldReader from)
     {
         long id = from.ReadNumber();
@@ -50,7 +51,7 @@ public sealed partial class SchedulePart
         return !from.IsBroken;
     }
 
-    /// <summary>Nothing happens when the schedule was deleted, or has another run meanwhile.</summary>
+    /// <summary>Moves a schedule's next run earlier. Has no effect if it was deleted or its next run has changed.</summary>
     private bool TryComeBack(ref FieldReader from)
     {
         long id = from.ReadNumber();

@@ -11,19 +11,22 @@ using GoQueue.Partitions.Transactions;
 namespace GoQueue.Partitions.Schedule;
 
 /// <summary>
-/// Messages that are delivered later. They leave in the order of their due times, and of their offsets where those are equal: so one key, that of the last one that left, says of each whether it still waits,
-/// and the batch that makes messages visible takes them off the schedule by naming it.
+/// Holds a partition's delayed messages. They are delivered in order of due time and then offset, so the key of the last delivered message
+/// determines which are pending. A batch that makes messages visible removes them from the schedule by carrying that key.
 /// </summary>
 public sealed partial class SchedulePart : IStatePart
 {
-    /// <summary>The leader's clock is so much behind the last message that left: the one that delivered it was wrong. Part of the format.</summary>
+    /// <summary>
+    /// If the last delivered due time is further than this ahead of the leader's clock, the delivering clock was wrong. Part of the format.
+    /// </summary>
     public const int MaxAheadMillis = 5000;
 
-    /// <summary>Cancelled ones that are remembered, so that a repeated cancellation is answered like the first, and one that came too late is not.</summary>
+    /// <summary>The number of recent cancellations kept, to distinguish a retried cancellation from one that came too late.</summary>
     private const int RememberedChanges = 1024;
 
     private readonly Queue<Offset> cancelled = [];
-    private readonly SortedDictionary<long, LateMessage> late = []; // by offset: what had to wait behind the last one that left although it was due before that
+    // by offset: messages queued after the delivery limit despite an earlier due time
+    private readonly SortedDictionary<long, LateMessage> late = [];
     private readonly Queue<Offset> effective = []; // the newest records that changed a message; not part of the state
     private long scheduledCount; // without those that were cancelled
     private long deliveredCount;
@@ -33,16 +36,16 @@ public sealed partial class SchedulePart : IStatePart
     {
     }
 
-    /// <summary>Those that wait. In memory only the newest.</summary>
+    /// <summary>The pending messages. Only the newest are in memory.</summary>
     public PendingEntries Entries { get; } = new(ScheduleKeys.IsGone);
 
-    /// <summary>The last one that left: those behind it wait.</summary>
+    /// <summary>The key of the last delivered message. All later keys are pending.</summary>
     public PendingKey Delivered => Entries.Limit < ScheduleKeys.BeforeFirst ? ScheduleKeys.BeforeFirst : Entries.Limit;
 
-    /// <summary>How many wait.</summary>
+    /// <summary>The number of pending messages.</summary>
     public long Count => Math.Max(0, scheduledCount - deliveredCount);
 
-    /// <summary>How many have left, ever.</summary>
+    /// <summary>The total number of delivered messages.</summary>
     public long DeliveredCount => deliveredCount;
 
     short IStatePart.Section => SectionNumber;
@@ -53,21 +56,24 @@ public sealed partial class SchedulePart : IStatePart
 
     PendingSeals? IStatePart.Pending => Entries;
 
-    /// <summary>Of the section, and of the files.</summary>
+    /// <summary>Identifies this part's snapshot section and pending files.</summary>
     public const short SectionNumber = 3;
 
-    /// <summary>The lowest message that came, went or moved since <see cref="Watch"/>: for a leader that prepares a delivery beside the fold. Not part of the state.</summary>
+    /// <summary>
+    /// The lowest key added, removed or moved since <see cref="Watch"/>. Lets a leader validate a delivery prepared outside the partition
+    /// loop. Not part of the state.
+    /// </summary>
     public PendingKey LowestChange { get; private set; } = PendingKey.Lowest;
 
     public void Watch() => LowestChange = PendingKey.Highest;
 
-    /// <summary>Whether a change that this leader appended a moment ago found its message waiting.</summary>
+    /// <summary>Returns whether a recently appended change found its message still pending.</summary>
     public bool HadEffect(Offset record) => effective.Contains(record);
 
-    /// <summary>It was cancelled not long ago.</summary>
+    /// <summary>Returns whether the message was cancelled recently.</summary>
     public bool WasCancelled(Offset id) => cancelled.Contains(id);
 
-    /// <summary>The waiting message that a record of a transaction cancels or moves; null for all other records.</summary>
+    /// <summary>Returns the key of the message that a transactional record cancels or moves; null for other records.</summary>
     internal static PendingKey? ChangedBy(EnlistedRecord record)
     {
         FieldReader from = new(record.Value.Span);
@@ -133,7 +139,7 @@ public sealed partial class SchedulePart : IStatePart
     bool IStatePart.TryRead(short version, ReadOnlySpan<byte> section)
     {
         FieldReader from = new(section);
-        scheduledCount = from.ReadInt64(); // below 0 when the log no longer has what was cancelled
+        scheduledCount = from.ReadInt64(); // can be negative if the log no longer has the cancelled messages
         deliveredCount = from.ReadInt64();
         for (int left = from.ReadCount(sizeof(long), RememberedChanges); left > 0; left--)
         {
@@ -167,7 +173,7 @@ public sealed partial class SchedulePart : IStatePart
         return true;
     }
 
-    /// <summary>Nothing happens when it has left meanwhile.</summary>
+    /// <summary>Reschedules a message. Has no effect if it is no longer pending.</summary>
     private bool TryMove(ref FieldReader from, Offset record)
     {
         PendingKey known = new(from.ReadNumber(), from.ReadNumber());
@@ -213,7 +219,7 @@ public sealed partial class SchedulePart : IStatePart
             {
                 if (Entries.HasReturned)
                 {
-                    late[id] = one with { Key = new PendingKey(long.MinValue, id) }; // somebody may have looked it up at another place
+                    late[id] = one with { Key = new PendingKey(long.MinValue, id) }; // an earlier lookup may still hold a different key
                 }
                 else
                 {
@@ -231,7 +237,8 @@ public sealed partial class SchedulePart : IStatePart
     }
 
     /// <summary>
-    /// A clock that was far ahead has delivered too much (DL6). What is due from now on must not wait until the right one has come so far, so messages leave from there on again; those that have left stay so.
+    /// Rewinds the delivery limit after a fast clock delivered too far ahead (DL6), so that new messages need not wait for real time to
+    /// catch up. Delivered messages stay delivered.
     /// </summary>
     private void FollowClock()
     {
@@ -252,7 +259,7 @@ public sealed partial class SchedulePart : IStatePart
                 late[message.Key.Second] = message with { Key = Add(message.DueAt, new Offset(message.Key.Second), batch, message.Hash) };
             }
 
-            Changed(PendingKey.Lowest); // a delivery that is being prepared begins anew
+            Changed(PendingKey.Lowest); // invalidates any delivery being prepared
             foreach (RecurringSchedule schedule in Recurring.Values.Where(schedule => schedule.RunBefore <= before))
             {
                 Set(schedule with { RunBefore = ScheduleKeys.BeforeFirst });
@@ -260,14 +267,16 @@ public sealed partial class SchedulePart : IStatePart
         }
     }
 
-    /// <summary>Where a message waits now; null when it does not any more.</summary>
-    /// <param name="known">Where it waited when somebody looked it up.</param>
-    /// <param name="returns">How often the schedule had gone back then.</param>
+    /// <summary>Returns a message's current key, or null if it is no longer pending.</summary>
+    /// <param name="known">The key at the time of the lookup.</param>
+    /// <param name="returns">The rewind count at the time of the lookup.</param>
     private PendingKey? PlaceOf(PendingKey known, int returns) =>
         late.TryGetValue(known.Second, out LateMessage one) ? one.Key > Delivered ? one.Key : null
         : Entries.Waits(known, returns) ? known : null;
 
-    /// <summary>A message that is delivered once. Where it waits may be a matter of a wrong clock, so the time it is due is not forgotten.</summary>
+    /// <summary>
+    /// Adds a non-recurring message. Remembers its real due time if the key differs, since a wrong clock may have caused that.
+    /// </summary>
     private void AddOnce(UnixMillis dueAt, Offset id, ReadOnlyMemory<byte> batch, long hash)
     {
         PendingKey key = Add(dueAt, id, batch, hash);
@@ -277,7 +286,10 @@ public sealed partial class SchedulePart : IStatePart
         }
     }
 
-    /// <summary>What is due before the last one that left goes behind it, a millisecond at most: nobody looks before it any more.</summary>
+    /// <summary>
+    /// Adds a message. If it sorts before the last delivered one, it is placed one millisecond after that, because earlier keys are never
+    /// scanned.
+    /// </summary>
     private PendingKey Add(UnixMillis dueAt, Offset id, ReadOnlyMemory<byte> batch, long hash = ScheduleKeys.NoHash)
     {
         PendingKey key = ScheduleKeys.ByTime(dueAt, id);
@@ -323,7 +335,7 @@ public sealed partial class SchedulePart : IStatePart
 
     private void Changed(PendingKey key) => LowestChange = key < LowestChange ? key : LowestChange;
 
-    /// <param name="Key">Where it waits; before everything when it has left.</param>
-    /// <param name="Hash">Of its schedule key.</param>
+    /// <param name="Key">The current key; the lowest key once the message is delivered.</param>
+    /// <param name="Hash">The hash of the schedule key.</param>
     private readonly record struct LateMessage(PendingKey Key, UnixMillis DueAt, long Hash);
 }

@@ -9,9 +9,9 @@ namespace GoQueue.Partitions.Schedule;
 /// <summary>The state records of scheduled messages (docs/internals/state-records.md). The caller owns the reference.</summary>
 public static class ScheduleRecords
 {
-    /// <summary>Messages to be delivered later, each under the offset of its own record.</summary>
-    /// <param name="replaced">Waiting messages whose place they take: their records come first.</param>
-    /// <param name="ids">Of each message, to recognise its repeats; null when none has one.</param>
+    /// <summary>Builds the records for delayed messages. Each message is identified by its record's offset.</summary>
+    /// <param name="replaced">The pending messages to replace. Their cancellation records come first.</param>
+    /// <param name="ids">Each message's deduplication id; null if no message has one.</param>
     public static SharedBuffer Scheduled(
         IReadOnlyList<(UnixMillis DueAt, ReadOnlyMemory<byte> Batch)> messages, UnixMillis now, IReadOnlyList<ScheduledMessage>? replaced = null, IReadOnlyList<IdHash>? ids = null)
     {
@@ -42,7 +42,7 @@ public static class ScheduleRecords
         }
     }
 
-    /// <summary>The id of a message in its record; none when it has none, or the bytes are no such record.</summary>
+    /// <summary>Reads the message id from a record. Returns None if it is absent or the record is malformed.</summary>
     internal static IdHash IdOf(ReadOnlySpan<byte> scheduled)
     {
         FieldReader from = new(scheduled);
@@ -53,7 +53,7 @@ public static class ScheduleRecords
         return from.IsBroken ? IdHash.None : id;
     }
 
-    /// <summary>The message is due at another time.</summary>
+    /// <summary>Builds the record that reschedules a message.</summary>
     public static SharedBuffer Moved(in ScheduledMessage message, UnixMillis dueAt, UnixMillis now)
     {
         ArrayBufferWriter<byte> value = Begin(message);
@@ -63,7 +63,7 @@ public static class ScheduleRecords
         return StateRecord.Write(StateRecordTypes.MessageMoved, now, value.WrittenSpan);
     }
 
-    /// <summary>The message is not delivered.</summary>
+    /// <summary>Builds the record that cancels a message.</summary>
     public static SharedBuffer Cancelled(in ScheduledMessage message, UnixMillis now) => StateRecord.Write(StateRecordTypes.MessageCancelled, now, Cancellation(message).WrittenSpan);
 
     /// <summary>A recurring schedule and its first run; the offset of the record is its id.</summary>
@@ -77,7 +77,7 @@ public static class ScheduleRecords
         return StateRecord.Write(StateRecordTypes.ScheduleCreated, now, value.WrittenSpan);
     }
 
-    /// <summary>The next runs of schedules whose runs are about to be shown.</summary>
+    /// <summary>Builds the next-run records of the schedules whose runs are being delivered.</summary>
     public static SharedBuffer WentOn(IReadOnlyList<NextRun> runs, UnixMillis now)
     {
         using RecordBatchBuilder builder = new();
@@ -95,7 +95,7 @@ public static class ScheduleRecords
         return builder.Build();
     }
 
-    /// <summary>The next run of a schedule was computed by a clock that was far ahead: it is due earlier.</summary>
+    /// <summary>Builds the record that moves a next run earlier, after a fast clock computed it.</summary>
     public static SharedBuffer CameBack(RecurringSchedule schedule, UnixMillis dueAt, UnixMillis now)
     {
         ArrayBufferWriter<byte> value = new(24);
@@ -105,7 +105,7 @@ public static class ScheduleRecords
         return StateRecord.Write(StateRecordTypes.ScheduleCameBack, now, value.WrittenSpan);
     }
 
-    /// <summary>The schedule and what waits of it are gone.</summary>
+    /// <summary>Builds the record that deletes a schedule and its pending runs.</summary>
     public static SharedBuffer Deleted(Offset id, UnixMillis now)
     {
         ArrayBufferWriter<byte> value = new(8);

@@ -6,7 +6,7 @@ internal static class SnapshotLayout
     public const byte Kind = (byte)'P';
     public const byte Version = 2;
 
-    /// <summary>One section, the producers, without a head.</summary>
+    /// <summary>The format version with only a producer section and no section header.</summary>
     public const byte ProducersOnly = 1;
 
     public const int ChecksumAt = 4;

@@ -9,9 +9,9 @@ internal static class SnapshotReader
 {
     private const int SectionHead = 2 + 2 + 8 + 4;
 
-    /// <param name="snapshot">All of it.</param>
-    /// <param name="at">Up to where the log is folded into it.</param>
-    /// <param name="into">Not to be used after a refusal.</param>
+    /// <param name="snapshot">The complete snapshot.</param>
+    /// <param name="at">The offset up to which the snapshot covers the log.</param>
+    /// <param name="into">The target state, which must be discarded after an error.</param>
     public static Error? Read(ReadOnlySpan<byte> snapshot, Offset at, PartitionState into)
     {
         FieldReader reader = new(snapshot);
@@ -35,7 +35,7 @@ internal static class SnapshotReader
 
         if (version == SnapshotLayout.ProducersOnly)
         {
-            into.ExpectSections(at, Offset.None); // who wrote it knew no state records, and there were none
+            into.ExpectSections(at, Offset.None); // this format predates state records
             return into.TryTakeSection(ProducerPart.SectionNumber, ProducerSection.WithAppendTimes, at, reader.ReadRest()) ? null : Corrupt("its producer state is invalid");
         }
 

@@ -6,7 +6,9 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Partitions.Snapshots;
 
-/// <summary>The state at one offset, to be written by any thread while the fold goes on (table in docs/internals/partition-state.md).</summary>
+/// <summary>
+/// The partition state at one offset. Any thread may write it while the live state keeps changing (docs/internals/partition-state.md).
+/// </summary>
 public sealed class StateSnapshot
 {
     private readonly Offset unknownFrom;
@@ -21,14 +23,14 @@ public sealed class StateSnapshot
     /// <summary>The canonical bytes: equal states give equal ones. Call it once.</summary>
     public ReadOnlyMemory<byte> Write() => Write(new ArrayBufferWriter<byte>());
 
-    /// <summary>As the other, into memory of the caller's.</summary>
-    /// <param name="to">An empty one.</param>
+    /// <summary>Writes the canonical bytes into the caller's buffer. Call once.</summary>
+    /// <param name="to">An empty buffer.</param>
     public ReadOnlyMemory<byte> Write(ArrayBufferWriter<byte> to)
     {
         to.WriteInt16(SnapshotLayout.Magic);
         to.WriteByte(SnapshotLayout.Kind);
         to.WriteByte(SnapshotLayout.Version);
-        to.WriteUInt32(0); // the checksum, when all is there
+        to.WriteUInt32(0); // placeholder for the checksum
         to.WriteInt64(unknownFrom.Value);
         to.WriteInt32(sections.Count);
         foreach (Section section in sections)
@@ -48,6 +50,6 @@ public sealed class StateSnapshot
 
     private static Span<byte> Written(ArrayBufferWriter<byte> writer) => MemoryMarshal.AsMemory(writer.WrittenMemory).Span;
 
-    /// <param name="FoldedTo">The log is folded into it up to here; from there on it is to be folded again.</param>
+    /// <param name="FoldedTo">The section covers the log below this offset; replay starts here.</param>
     internal readonly record struct Section(short Number, short Version, Offset FoldedTo, Action<IBufferWriter<byte>> Write);
 }

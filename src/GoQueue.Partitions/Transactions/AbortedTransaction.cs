@@ -2,8 +2,8 @@ using GoQueue.Core;
 
 namespace GoQueue.Partitions.Transactions;
 
-/// <summary>What a producer wrote within its aborted transaction: nobody who reads committed messages sees it (docs/rules.md RC2).</summary>
-/// <param name="First">Its first batch here.</param>
-/// <param name="Marker">Where its marker stands: batches of the producer in between belong to it.</param>
-/// <param name="Stable">The last stable offset behind the marker: no transaction that ended later has a message before it.</param>
+/// <summary>The offset range of an aborted transaction, which read-committed consumers do not see (docs/rules.md RC2).</summary>
+/// <param name="First">The offset of its first batch in this partition.</param>
+/// <param name="Marker">The abort marker's offset. The producer's batches in between belong to the transaction.</param>
+/// <param name="Stable">The last stable offset after the marker. No transaction that ended later has a message below it.</param>
 public readonly record struct AbortedTransaction(ProducerId Producer, Offset First, Offset Marker, Offset Stable);

@@ -2,8 +2,8 @@ using GoQueue.Core;
 
 namespace GoQueue.Partitions.Transactions;
 
-/// <summary>A state record that counts when its transaction is committed.</summary>
-/// <param name="Offset">Where it stands in the log; what it makes is named by it.</param>
-/// <param name="Type">As if it stood there for itself.</param>
+/// <summary>A state record that takes effect when its transaction commits.</summary>
+/// <param name="Offset">The record's offset, which also identifies anything that it creates.</param>
+/// <param name="Type">The type of the wrapped record.</param>
 /// <param name="Time">The leader's clock when it decided.</param>
 public readonly record struct EnlistedRecord(Offset Offset, short Type, UnixMillis Time, ReadOnlyMemory<byte> Value);

@@ -4,12 +4,12 @@ using GoQueue.Partitions.MessageIds;
 
 namespace GoQueue.Partitions.Transactions;
 
-/// <summary>A transaction without its marker here. Immutable, but for records that are added behind those a copy shows.</summary>
-/// <param name="First">Its first message here; none while it has only state records: those hold nobody up.</param>
+/// <summary>A transaction with no marker in this partition yet. Immutable, except that its collections may be appended to.</summary>
+/// <param name="First">The offset of its first message. None while it has only state records, which do not block consumers.</param>
 /// <param name="Records">What is applied when it is committed, in the order of the log.</param>
 public readonly record struct OpenTransaction(ProducerId Producer, short Epoch, Offset First, IReadOnlyList<EnlistedRecord> Records)
 {
-    /// <summary>Where its messages are, in order; neighbours are one range. Those behind so many ranges that nobody can keep them are missing.</summary>
+    /// <summary>The sorted, merged ranges of its messages. Ranges beyond the tracking limit are omitted.</summary>
     public IReadOnlyList<OffsetRange> Messages { get; init; } = [];
 
     /// <summary>The first message of each id that it has written here; null without one.</summary>

@@ -3,8 +3,8 @@ using GoQueue.Core;
 namespace GoQueue.Partitions.Transactions;
 
 /// <summary>
-/// The last stable offset for every high watermark that may still come up (docs/rules.md RC1): the fold runs ahead of what is committed, and a marker that is not committed yet does not count. Immutable;
-/// any thread.
+/// Maps each possible high watermark to its last stable offset (docs/rules.md RC1). Needed because the state includes uncommitted markers,
+/// which must not count yet. Immutable and thread-safe.
 /// </summary>
 public sealed class StableOffsets
 {
@@ -15,11 +15,11 @@ public sealed class StableOffsets
 
     private StableOffsets(Step[] steps) => this.steps = steps;
 
-    /// <summary>From <paramref name="from"/> on, and before it nothing is known: there a reader waits.</summary>
+    /// <summary>Creates a map that starts at <paramref name="from"/>. For lower high watermarks, nothing is readable.</summary>
     /// <param name="firstOpen">The first message of the earliest open transaction; none without one.</param>
     public static StableOffsets StartingAt(Offset from, Offset firstOpen) => from == Offset.Zero && firstOpen.IsNone ? All : new([new Step(from, firstOpen)]);
 
-    /// <summary>Where readers of committed messages have to stop.</summary>
+    /// <summary>Returns the last stable offset for a high watermark.</summary>
     public Offset At(Offset highWatermark)
     {
         if (steps.Length == 0)
@@ -31,10 +31,10 @@ public sealed class StableOffsets
         return at < 0 ? Offset.Zero : steps[at].FirstOpen.IsNone ? highWatermark : Offset.Min(highWatermark, steps[at].FirstOpen);
     }
 
-    /// <summary>The same, until a record at <paramref name="from"/> - 1 changed it.</summary>
+    /// <summary>Returns a copy that includes the change caused by the record at <paramref name="from"/> - 1.</summary>
     internal StableOffsets Then(Offset from, Offset firstOpen) => new([.. steps.Length == 0 ? [new Step(Offset.Zero, Offset.None)] : steps, new Step(from, firstOpen)]);
 
-    /// <summary>Without what no high watermark asks for any more.</summary>
+    /// <summary>Returns a copy without the steps that apply only to lower high watermarks.</summary>
     internal StableOffsets Since(Offset highWatermark)
     {
         int at = StepOf(highWatermark);
@@ -43,7 +43,7 @@ public sealed class StableOffsets
             : this;
     }
 
-    /// <summary>The last one that has begun; -1 when none has.</summary>
+    /// <summary>Returns the index of the step in effect at the high watermark, or -1.</summary>
     private int StepOf(Offset highWatermark)
     {
         int at = steps.Length - 1;

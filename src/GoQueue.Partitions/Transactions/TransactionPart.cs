@@ -14,43 +14,48 @@ using GoQueue.Partitions.Schedule;
 namespace GoQueue.Partitions.Transactions;
 
 /// <summary>
-/// Transactions that are open here, and those that were aborted (docs/rules.md RC1, RC2). A transaction is a producer at one epoch; its marker carries a higher one. State records that take part are
-/// kept until the marker says what becomes of them. A partition without transactions pays a comparison for each batch.
+/// Tracks a partition's open and aborted transactions (docs/rules.md RC1, RC2). A transaction is a producer at one epoch, and its marker
+/// has a higher epoch. Its state records are buffered until the marker commits or aborts them. A partition without transactions pays one
+/// comparison per batch.
 /// </summary>
 public sealed class TransactionPart : IStatePart
 {
-    /// <summary>So many aborted transactions may be remembered that nobody can read.</summary>
+    /// <summary>The number of aborted transactions below the log start that triggers their removal.</summary>
     private const int MostForgotten = 1000;
 
-    /// <summary>Ranges of messages remembered for each open transaction, 16 bytes each; groups count what lies behind them until they have read past it.</summary>
+    /// <summary>
+    /// Maximum message ranges per open transaction, 16 bytes each. Aborted messages beyond them count as lag until a group reads past them.
+    /// </summary>
     private const int MaxRanges = 8192;
 
     private readonly SortedDictionary<ProducerId, OpenTransaction> open = [];
     private readonly SortedSet<Offset> firsts = [];
-    private readonly List<EnlistedRecord> committed = []; // by the marker that is being applied; not part of the state
-    private IReadOnlyList<OffsetRange> withdrawn = []; // by the same
+    private readonly List<EnlistedRecord> committed = []; // committed by the marker being applied; not part of the state
+    private IReadOnlyList<OffsetRange> withdrawn = []; // aborted by the marker being applied
     private volatile ImmutableList<AbortedTransaction> aborted = [];
     private volatile StableOffsets stable = StableOffsets.All;
     private Offset firstOpen = Offset.None; // the lowest of firsts
-    private Offset changedAt = Offset.Zero; // since this offset
+    private Offset changedAt = Offset.Zero; // the offset at which firstOpen last changed
 
     internal TransactionPart()
     {
     }
 
-    /// <summary>Of the section.</summary>
+    /// <summary>Identifies this part's snapshot section.</summary>
     public const short SectionNumber = 4;
 
-    /// <summary>By rising producer id.</summary>
+    /// <summary>The open transactions, sorted by producer id.</summary>
     public IReadOnlyCollection<OpenTransaction> Open => open.Values;
 
-    /// <summary>Any thread; may be a moment old.</summary>
+    /// <summary>Thread-safe; may be slightly stale.</summary>
     public int OpenCount => open.Count;
 
-    /// <summary>By rising marker. Any thread, as far as the high watermark that it read before.</summary>
+    /// <summary>
+    /// The aborted transactions, sorted by marker offset. Thread-safe, and complete up to any previously read high watermark.
+    /// </summary>
     public ImmutableList<AbortedTransaction> Aborted => aborted;
 
-    /// <summary>Any thread.</summary>
+    /// <summary>The last stable offsets. Thread-safe.</summary>
     public StableOffsets Stable => stable;
 
     short IStatePart.Section => SectionNumber;
@@ -65,13 +70,15 @@ public sealed class TransactionPart : IStatePart
 
     public bool IsOpen(ProducerId producer, short epoch) => open.TryGetValue(producer, out OpenTransaction known) && known.Epoch == epoch;
 
-    /// <summary>Open transactions that have a say in what a group has done here.</summary>
+    /// <summary>Returns the open transactions that affect a group's cursor.</summary>
     public IEnumerable<OpenTransaction> Of(GroupId group) => open.Values.Where(transaction => transaction.Records.Any(record => CursorPart.Concerns(record, group)));
 
-    /// <summary>The first waiting message that an open transaction cancels or moves: it is not to be delivered before that has ended. Null without one.</summary>
+    /// <summary>
+    /// The first delayed message that an open transaction cancels or moves, or null. It must not be delivered until that transaction ends.
+    /// </summary>
     public PendingKey? FirstHeld => open.Count == 0 ? null : open.Values.SelectMany(static transaction => transaction.Records).Select(SchedulePart.ChangedBy).Min();
 
-    /// <summary>Everything below is committed, for good: the last stable offset is not asked for less any more.</summary>
+    /// <summary>Discards last-stable-offset history below the high watermark, which is no longer queried.</summary>
     public void Committed(Offset highWatermark)
     {
         if (!ReferenceEquals(stable, StableOffsets.All))
@@ -80,7 +87,10 @@ public sealed class TransactionPart : IStatePart
         }
     }
 
-    /// <summary>The state record that a leader has to append now, so that aborted transactions before the start of the log are forgotten. Null while they are few. The caller owns the reference.</summary>
+    /// <summary>
+    /// Returns the record that the leader must append to drop aborted transactions below the log start, or null while there are few. The
+    /// caller owns the buffer.
+    /// </summary>
     public SharedBuffer? ForgetDue(UnixMillis now, Offset logStart)
     {
         if (aborted.Count < MostForgotten || CountBelow(logStart) < MostForgotten)
@@ -96,7 +106,7 @@ public sealed class TransactionPart : IStatePart
     /// <summary>A deliberate bug.</summary>
     public void ForgetAborted() => aborted = [];
 
-    /// <summary>Whether a batch of a producer fits its transaction here (T6, T7).</summary>
+    /// <summary>Returns true, with the rejection, if a batch conflicts with its producer's open transaction (T6, T7).</summary>
     internal bool Refuses(in RecordBatchHeader header, [NotNullWhen(true)] out ProducerDecision? refusal)
     {
         refusal = null;
@@ -154,7 +164,7 @@ public sealed class TransactionPart : IStatePart
         return record.Type == StateRecordTypes.Enlisted ? TryEnlist(record) : TryEnd(record);
     }
 
-    /// <summary>What the marker that was just applied makes count, once.</summary>
+    /// <summary>Returns and clears the records that the last marker committed.</summary>
     internal EnlistedRecord[] TakeCommitted()
     {
         EnlistedRecord[] taken = [.. committed];
@@ -162,7 +172,7 @@ public sealed class TransactionPart : IStatePart
         return taken;
     }
 
-    /// <summary>Messages that nobody will be given because of the marker that was just applied, once.</summary>
+    /// <summary>Returns and clears the message ranges that the last marker aborted.</summary>
     internal IReadOnlyList<OffsetRange> TakeWithdrawn()
     {
         IReadOnlyList<OffsetRange> taken = withdrawn;
@@ -170,7 +180,7 @@ public sealed class TransactionPart : IStatePart
         return taken;
     }
 
-    /// <summary>A snapshot in the log takes the place of this part: what was said of high watermarks before it still holds.</summary>
+    /// <summary>Passes the last-stable-offset history to the part that a snapshot record substitutes for this one.</summary>
     internal void HandOverTo(TransactionPart next)
     {
         if (next.changedAt == changedAt)
@@ -268,12 +278,15 @@ public sealed class TransactionPart : IStatePart
         return count < 0 ? aborted.Count : count;
     }
 
-    /// <summary>A marker of a transaction that never came here only raises the epoch of its producer, which the producers see to.</summary>
+    /// <summary>
+    /// Applies a marker. If the transaction never wrote here, the marker only raises the producer's epoch, which <c>ProducerPart</c>
+    /// handles.
+    /// </summary>
     private bool TryEnd(in StateRecord record)
     {
         if (!open.TryGetValue(record.Producer, out OpenTransaction transaction) || transaction.Epoch >= record.ProducerEpoch)
         {
-            return true; // a marker ends what is below its epoch
+            return true; // a marker ends only a transaction with a lower epoch
         }
 
         open.Remove(record.Producer);
@@ -293,7 +306,7 @@ public sealed class TransactionPart : IStatePart
         return true;
     }
 
-    /// <summary>The last stable offset may be another one for high watermarks from here on.</summary>
+    /// <summary>Updates the last stable offset for high watermarks from this offset on.</summary>
     private void Changed(Offset from)
     {
         Offset first = firsts.Count == 0 ? Offset.None : firsts.Min;

@@ -10,11 +10,11 @@ namespace GoQueue.Partitions.Transactions;
 /// <summary>The state records of transactions (docs/internals/state-records.md). The caller owns the reference.</summary>
 public static class TransactionRecords
 {
-    /// <summary>Of a marker, as Kafka writes it; which node coordinated the end is not looked at.</summary>
+    /// <summary>The coordinator epoch field of Kafka's marker format, which is unused here.</summary>
     private const int NoCoordinatorEpoch = 0;
 
     /// <summary>Ends the transaction of a producer in this partition.</summary>
-    /// <param name="raisedEpoch">One above that of the transaction: what is written under a lower one later is refused (docs/rules.md T2).</param>
+    /// <param name="raisedEpoch">The transaction's epoch plus one. Later writes with a lower epoch are rejected (docs/rules.md T2).</param>
     /// <param name="keepsSequence">The producer does not begin again at sequence 0.</param>
     public static SharedBuffer Marker(ProducerId producer, short raisedEpoch, bool isCommit, UnixMillis now, bool keepsSequence = false)
     {
@@ -27,8 +27,8 @@ public static class TransactionRecords
         return builder.Build(producer, raisedEpoch, keepsSequence ? SequenceNumbers.Kept : SequenceNumbers.None);
     }
 
-    /// <summary>Makes state records part of a transaction: they count when it is committed.</summary>
-    /// <param name="records">A control batch as it would be without the transaction. Taken over.</param>
+    /// <summary>Wraps state records so that they take effect when the transaction commits.</summary>
+    /// <param name="records">A non-transactional control batch. Ownership is transferred.</param>
     public static SharedBuffer Enlisted(ProducerId producer, short epoch, SharedBuffer records)
     {
         using SharedBuffer taken = records;

@@ -13,7 +13,7 @@ internal static class TransactionSection
 {
     public const short Version = 2;
 
-    /// <summary>What a program before version 2 reads: enough while no open transaction has messages.</summary>
+    /// <summary>The version that older releases can read. Sufficient while no open transaction has messages.</summary>
     public const short WithoutMessages = 1;
 
     private const int AbortedSize = 4 * sizeof(long);
@@ -70,8 +70,8 @@ internal static class TransactionSection
         }
     }
 
-    /// <summary>False when the bytes are cut short or break a rule.</summary>
-    /// <param name="open">Empty; gets the open ones.</param>
+    /// <summary>Reads a section. Returns false if it is truncated or invalid.</summary>
+    /// <param name="open">An empty dictionary that receives the open transactions.</param>
     public static bool TryRead(short version, ReadOnlySpan<byte> section, out Offset changedAt, [NotNullWhen(true)] out ImmutableList<AbortedTransaction>? aborted, SortedDictionary<ProducerId, OpenTransaction> open)
     {
         FieldReader from = new(section);

@@ -4,18 +4,20 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Replication.Wire;
 
-/// <summary>What a leader says of one follower that is being brought in.</summary>
-/// <param name="BytesLeft">What it still lacks, about; 0 or more.</param>
-/// <param name="BytesPerSecond">What it took a second since it first asked this leader; 0 or more.</param>
+/// <summary>A leader's progress report for a replica being added.</summary>
+/// <param name="BytesLeft">The estimated remaining bytes; never negative.</param>
+/// <param name="BytesPerSecond">The average rate since its first fetch from this leader; never negative.</param>
 public readonly record struct CatchUpReport(TopicPartition Partition, NodeId Node, long BytesLeft, long BytesPerSecond);
 
-/// <summary>The bytes of <c>CatchUp</c> (docs/internals/replica-fetch.md). Reading takes anything and refuses what is not canonical.</summary>
+/// <summary>
+/// Encodes <c>CatchUp</c> messages (docs/internals/replica-fetch.md). Decoding is safe for any input and rejects non-canonical data.
+/// </summary>
 public static class CatchUpCodec
 {
-    /// <summary>Partitions in one request; of more nothing is known.</summary>
+    /// <summary>Maximum partitions per request. Beyond that, no progress is reported.</summary>
     public const int MaxPartitions = 10_000;
 
-    /// <summary>Reports in one answer.</summary>
+    /// <summary>Maximum reports per response.</summary>
     public const int MaxReports = 10 * MaxPartitions;
 
     private const byte Version = 1;
@@ -37,7 +39,7 @@ public static class CatchUpCodec
         return SharedBuffer.CopyOf(to.WrittenSpan);
     }
 
-    /// <summary>Codes: MalformedRequest.</summary>
+    /// <summary>Errors: MalformedRequest.</summary>
     public static Result<IReadOnlyList<TopicPartition>> DecodeRequest(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);
@@ -68,7 +70,7 @@ public static class CatchUpCodec
         return SharedBuffer.CopyOf(to.WrittenSpan);
     }
 
-    /// <summary>Codes: MalformedRequest.</summary>
+    /// <summary>Errors: MalformedRequest.</summary>
     public static Result<IReadOnlyList<CatchUpReport>> DecodeReports(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);

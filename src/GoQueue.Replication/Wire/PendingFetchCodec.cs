@@ -4,12 +4,12 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Replication.Wire;
 
-/// <summary>Names a file of long-pending state: what it holds, its size, and the checksum that tells it from any other.</summary>
+/// <summary>Identifies a pending file by its state part, seal range, size and checksum.</summary>
 public readonly record struct PendingManifest(short Part, long First, long Last, long SizeBytes, uint Checksum);
 
 /// <summary>
-/// Asks a leader for the files that belong to a snapshot of its fold, and for part of the bytes of one (<c>SegmentFetch</c>, kinds 4 and 5; docs/internals/replica-fetch.md). Parts are answered as those of
-/// segments are.
+/// Encodes the requests for a snapshot's pending file list and for a chunk of one file (<c>SegmentFetch</c>, kinds 4 and 5;
+/// docs/internals/replica-fetch.md). Chunk responses use the segment chunk format.
 /// </summary>
 public static class PendingFetchCodec
 {
@@ -19,8 +19,8 @@ public static class PendingFetchCodec
     private const byte Version = 1;
     private const int ManifestSize = 2 + 8 + 8 + 8 + 4;
 
-    /// <param name="part">Of the fold.</param>
-    /// <param name="seals">How many seals the snapshot counts on.</param>
+    /// <param name="part">The section number of the state part.</param>
+    /// <param name="seals">The number of seals that the snapshot depends on.</param>
     public static SharedBuffer EncodeListRequest(in SegmentAsker asker, short part, long seals)
     {
         ArrayBufferWriter<byte> to = Begin(ListKind, asker);
@@ -29,7 +29,7 @@ public static class PendingFetchCodec
         return SharedBuffer.CopyOf(to.WrittenSpan);
     }
 
-    /// <summary>Codes: MalformedRequest.</summary>
+    /// <summary>Errors: MalformedRequest.</summary>
     public static Result<(SegmentAsker Asker, short Part, long Seals)> DecodeListRequest(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);
@@ -53,7 +53,7 @@ public static class PendingFetchCodec
         return SharedBuffer.CopyOf(to.WrittenSpan);
     }
 
-    /// <summary>Codes: MalformedRequest.</summary>
+    /// <summary>Errors: MalformedRequest.</summary>
     public static Result<IReadOnlyList<PendingManifest>> DecodeList(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);
@@ -77,7 +77,7 @@ public static class PendingFetchCodec
         return SharedBuffer.CopyOf(to.WrittenSpan);
     }
 
-    /// <summary>Codes: MalformedRequest.</summary>
+    /// <summary>Errors: MalformedRequest.</summary>
     public static Result<(SegmentAsker Asker, PendingManifest File, long Position, int Length)> DecodePartRequest(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);

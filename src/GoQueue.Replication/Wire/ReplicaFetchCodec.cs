@@ -3,19 +3,22 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Replication.Wire;
 
-/// <summary>The bytes of fetch requests and response heads (docs/internals/replica-fetch.md). Reading takes anything and refuses what is not canonical.</summary>
+/// <summary>
+/// Encodes replica fetch requests and response headers (docs/internals/replica-fetch.md). Decoding is safe for any input and rejects
+/// non-canonical data.
+/// </summary>
 public static class ReplicaFetchCodec
 {
     /// <summary>Partitions in one request or response. More are sent in the next.</summary>
     public const int MaxEntries = 100_000;
 
     /// <summary>
-    /// 1 had no state byte at the end of a position, 2 the follower's first offset in place of its promise. They were never released, so they are refused and
-    /// not read (docs/internals/peer-protocol.md).
+    /// Version 1 lacked a position's state byte, and version 2 sent the follower's first offset instead of its promised start. Neither was
+    /// released, so both are rejected (docs/internals/peer-protocol.md).
     /// </summary>
     private const byte RequestVersion = 3;
 
-    /// <summary>1 had no promise and no start of the partition.</summary>
+    /// <summary>Version 1 lacked the promised start and the log start offset.</summary>
     private const byte ResponseVersion = 2;
     private const byte TakesOffers = 1;
     private const byte Stuck = 1;
@@ -61,7 +64,7 @@ public static class ReplicaFetchCodec
         return buffer;
     }
 
-    /// <summary>Codes: MalformedRequest.</summary>
+    /// <summary>Errors: MalformedRequest.</summary>
     public static Result<ReplicaFetchRequest> DecodeRequest(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);
@@ -145,7 +148,9 @@ public static class ReplicaFetchCodec
         return buffer;
     }
 
-    /// <summary>Reads the head; <paramref name="dataStart"/> is where the data of the first entry begins. Codes: MalformedRequest.</summary>
+    /// <summary>
+    /// Reads the head; <paramref name="dataStart"/> is where the data of the first entry begins. Errors: MalformedRequest.
+    /// </summary>
     public static Result<ReplicaFetchResponse> DecodeResponse(ReadOnlySpan<byte> bytes, out int dataStart)
     {
         dataStart = 0;

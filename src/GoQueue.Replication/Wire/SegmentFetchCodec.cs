@@ -3,21 +3,24 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Replication.Wire;
 
-/// <summary>Asks a leader for a sealed segment, and for part of its bytes (<c>SegmentFetch</c>, kinds 2 and 3).</summary>
-/// <param name="LeaderEpoch">The leadership that offered it.</param>
+/// <summary>The common fields of the requests for a segment's manifest and data (<c>SegmentFetch</c>, kinds 2 and 3).</summary>
+/// <param name="LeaderEpoch">The leader epoch in which the segment was offered.</param>
 /// <param name="BrokerEpoch">The follower's registration.</param>
 public readonly record struct SegmentAsker(TopicPartition Partition, LeaderEpoch LeaderEpoch, BrokerEpoch BrokerEpoch);
 
-/// <summary>A sealed segment: its offsets, its size, and the CRC-32C of its bytes. Also names it: equal values mean equal bytes.</summary>
+/// <summary>Identifies a sealed segment by its offsets, size and CRC-32C. Equal manifests mean equal bytes.</summary>
 public readonly record struct SegmentManifest(Offset BaseOffset, Offset EndOffset, long SizeBytes, uint Checksum);
 
-/// <summary>The bytes of both kinds (docs/internals/replica-fetch.md). Reading takes anything and refuses what is not canonical.</summary>
+/// <summary>
+/// Encodes segment manifest and chunk messages (docs/internals/replica-fetch.md). Decoding is safe for any input and rejects non-canonical
+/// data.
+/// </summary>
 public static class SegmentFetchCodec
 {
-    /// <summary>Bytes of the head of an answer with bytes of a segment.</summary>
+    /// <summary>The header size of a chunk response.</summary>
     public const int PartHead = 6;
 
-    /// <summary>A larger segment is none of ours.</summary>
+    /// <summary>The largest valid segment size.</summary>
     public const long MaxSegmentBytes = int.MaxValue;
 
     private const byte Version = 1;
@@ -29,7 +32,7 @@ public static class SegmentFetchCodec
     private const int ManifestResponseSize = 2 + ManifestSize;
     private const int PartRequestSize = AskerSize + ManifestSize + 12;
 
-    /// <summary>Which of the requests of <c>SegmentFetch</c> it may be; 0 for none that has a kind.</summary>
+    /// <summary>Returns the kind byte of a <c>SegmentFetch</c> request, or 0 if the request is too short.</summary>
     public static byte KindOf(ReadOnlySpan<byte> request) => request.Length > 1 ? request[1] : (byte)0;
 
     public static bool IsManifest(byte kind) => kind == Manifest;
@@ -47,7 +50,7 @@ public static class SegmentFetchCodec
         return buffer;
     }
 
-    /// <summary>Codes: MalformedRequest.</summary>
+    /// <summary>Errors: MalformedRequest.</summary>
     public static Result<(SegmentAsker Asker, Offset BaseOffset)> DecodeManifestRequest(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);
@@ -68,7 +71,7 @@ public static class SegmentFetchCodec
         return buffer;
     }
 
-    /// <summary>Codes: MalformedRequest.</summary>
+    /// <summary>Errors: MalformedRequest.</summary>
     public static Result<SegmentManifest> DecodeManifest(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);
@@ -90,7 +93,7 @@ public static class SegmentFetchCodec
         return buffer;
     }
 
-    /// <summary>Codes: MalformedRequest.</summary>
+    /// <summary>Errors: MalformedRequest.</summary>
     public static Result<(SegmentAsker Asker, SegmentManifest Segment, long Position, int MaxBytes)> DecodePartRequest(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);
@@ -101,7 +104,7 @@ public static class SegmentFetchCodec
         return fits ? (asker, manifest, position, maxBytes) : Malformed("part request");
     }
 
-    /// <summary>The head of an answer with these bytes, which follow it. The caller owns the buffer.</summary>
+    /// <summary>Encodes the header that precedes a chunk. The caller owns the buffer.</summary>
     public static SharedBuffer EncodePartHead(ReadOnlySpan<byte> part)
     {
         SharedBuffer buffer = SharedBuffer.Rent(PartHead);
@@ -113,7 +116,7 @@ public static class SegmentFetchCodec
         return buffer;
     }
 
-    /// <summary>The bytes behind the head are sound and as many as can be expected. Codes: MalformedRequest.</summary>
+    /// <summary>Verifies a chunk's length and checksum. Errors: MalformedRequest.</summary>
     public static Error? CheckPart(ReadOnlySpan<byte> bytes, int expected)
     {
         FieldReader from = new(bytes);

@@ -3,25 +3,28 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Replication.Wire;
 
-/// <summary>Asks a leader for part of a snapshot of its fold (<c>SegmentFetch</c>, kind 1).</summary>
+/// <summary>A request for a chunk of the leader's state snapshot (<c>SegmentFetch</c>, kind 1).</summary>
 /// <param name="At">Offset of the snapshot; none for the newest committed one.</param>
 /// <param name="Position">First byte wanted.</param>
 public readonly record struct StateFetchRequest(TopicPartition Partition, LeaderEpoch LeaderEpoch, BrokerEpoch BrokerEpoch, Offset At, long Position, int MaxBytes);
 
-/// <summary>The head of the answer; the bytes follow it.</summary>
-/// <param name="LogStart">Where the leader's log begins, and with it the follower's new one.</param>
-/// <param name="TotalBytes">Of the whole snapshot.</param>
+/// <summary>The response header, which the snapshot chunk follows.</summary>
+/// <param name="LogStart">The leader's first offset, at which the follower's new log starts.</param>
+/// <param name="TotalBytes">The size of the whole snapshot.</param>
 /// <param name="Checksum">CRC-32C of the bytes that follow.</param>
 public readonly record struct StateFetchResponse(Offset LogStart, Offset At, long TotalBytes, uint Checksum)
 {
     /// <summary>Epoch of the record before <see cref="LogStart"/>; none when there is none, or it is not known.</summary>
     public required LeaderEpoch EpochBefore { get; init; }
 
-    /// <summary>Where that epoch began, before <see cref="LogStart"/>; none without one. The follower could not learn it from the log, and needs it to judge others as a leader (E3).</summary>
+    /// <summary>
+    /// The start offset of the epoch before <see cref="LogStart"/>, or None. The follower cannot learn it from the log, but needs it to
+    /// detect divergence if it becomes leader (E3).
+    /// </summary>
     public required Offset EpochBeganAt { get; init; }
 }
 
-/// <summary>The bytes of both (docs/internals/replica-fetch.md).</summary>
+/// <summary>Encodes snapshot fetch requests and responses (docs/internals/replica-fetch.md).</summary>
 public static class StateFetchCodec
 {
     /// <summary>Bytes of the response head.</summary>
@@ -29,7 +32,7 @@ public static class StateFetchCodec
 
     private const byte RequestVersion = 1;
 
-    /// <summary>1 had no epoch of the record before the log start.</summary>
+    /// <summary>Version 1 lacked the epoch of the record before the log start.</summary>
     private const byte ResponseVersion = 2;
     private const byte State = 1;
     private const int RequestSize = 54;
@@ -51,7 +54,7 @@ public static class StateFetchCodec
         return buffer;
     }
 
-    /// <summary>Codes: MalformedRequest.</summary>
+    /// <summary>Errors: MalformedRequest.</summary>
     public static Result<StateFetchRequest> DecodeRequest(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);
@@ -61,7 +64,7 @@ public static class StateFetchCodec
         return isKnown && isSane && bytes.Length == RequestSize ? request : new Error(ErrorCode.MalformedRequest, "the state fetch request is malformed or has an unsupported version");
     }
 
-    /// <summary>The head and the bytes behind it, of which it gets the checksum. The caller owns the buffer.</summary>
+    /// <summary>Encodes the header and the chunk, and computes the chunk's checksum. The caller owns the buffer.</summary>
     public static SharedBuffer Encode(in StateFetchResponse response, ReadOnlySpan<byte> part)
     {
         SharedBuffer buffer = SharedBuffer.Rent(ResponseHead + part.Length);
@@ -79,7 +82,7 @@ public static class StateFetchCodec
         return buffer;
     }
 
-    /// <summary>Codes: MalformedRequest, also when the bytes behind the head do not have its checksum.</summary>
+    /// <summary>Parses a response. Errors: MalformedRequest, also for a checksum mismatch.</summary>
     public static Result<StateFetchResponse> DecodeResponse(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);

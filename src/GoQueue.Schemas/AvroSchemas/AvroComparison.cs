@@ -2,7 +2,9 @@ using Avro;
 
 namespace GoQueue.Schemas.AvroSchemas;
 
-/// <summary>Whether one Avro schema resolves data of another, by the rules of the specification's section on schema resolution.</summary>
+/// <summary>
+/// Checks whether an Avro reader schema can read a writer schema's data, using the specification's schema resolution rules.
+/// </summary>
 internal sealed class AvroComparison
 {
     private readonly AvroDocument reader;
@@ -99,7 +101,7 @@ internal sealed class AvroComparison
         return unknown.Length == 0 || expected.Default is not null ? [] : [$"{path}: the writer may write the symbols {Join(unknown)}, which the reader does not know, and the enum has no default"];
     }
 
-    /// <summary>Of the same kind and, where there are names, of the same name without its namespace or a former one.</summary>
+    /// <summary>Returns whether the types match. Named types must also match by unqualified name or alias.</summary>
     private bool IsLike(Schema expected, Schema written) => expected.Tag == written.Tag
         && (expected is not NamedSchema named || named.Name == written.Name || (reader.Aliases.TryGetValue(named.Name, out HashSet<string>? former) && former.Contains(written.Name)));
 

@@ -21,7 +21,9 @@ internal sealed class AvroDocument : SchemaDocument
 
     public required AvroValidity Validity { get; init; }
 
-    /// <summary>Former names of records, enums and fixed types, by their present one; both without namespaces, which do not count when schemas are matched.</summary>
+    /// <summary>
+    /// The aliases of records, enums and fixed types, by current name. Namespaces are omitted because matching ignores them.
+    /// </summary>
     public IReadOnlyDictionary<string, HashSet<string>> Aliases { get; }
 
     public static Result<SchemaDocument> Parse(SchemaSource source, bool isNormalized, bool isStored)
@@ -61,7 +63,8 @@ internal sealed class AvroDocument : SchemaDocument
     private protected override IReadOnlyList<string> Compare(SchemaDocument writer, Findings findings) => AvroComparison.Compare(this, (AvroDocument)writer, findings);
 
     /// <summary>
-    /// Without logical types, which change neither bytes nor compatibility, and of which the library refuses those it does not know, against the specification. Notes the aliases, which it keeps to itself.
+    /// Strips logical types, which affect neither encoding nor compatibility; the library rejects unknown ones, contrary to the
+    /// specification. Also collects the aliases, which the library does not expose.
     /// </summary>
     private static string Plain(JsonElement schema, Dictionary<string, HashSet<string>> aliases) => JsonText.Write(json => Plain(schema, aliases, json));
 

@@ -4,8 +4,8 @@ using Avro;
 namespace GoQueue.Schemas.AvroSchemas;
 
 /// <summary>
-/// Walks a payload by the schema that it was written with, to see whether it fits, and writes it as JSON where somebody wants to see it. The reader of the library makes objects of everything, and as much
-/// room as a length in the payload asks for.
+/// Validates a payload against its writer schema and optionally renders it as JSON. The library's reader is avoided because it allocates an
+/// object per value and trusts the lengths in the payload.
 /// </summary>
 internal readonly struct AvroWalk(Utf8JsonWriter? json)
 {
@@ -100,7 +100,7 @@ internal readonly struct AvroWalk(Utf8JsonWriter? json)
         from.TryReadZigzag(out long index) && ((ulong)index < (ulong)schema.Count || from.Check.Fail(
             $"the union has {schema.Count} branches, so index {index} is out of range")) && Read(ref from, schema[(int)index]);
 
-    /// <summary>Blocks of items, each with its count; a negative one is followed by the size in bytes.</summary>
+    /// <summary>Reads blocks of items. Each starts with a count; a negative count is followed by the size in bytes.</summary>
     private bool ReadItems(ref PayloadReader from, Schema item, bool isMap)
     {
         long done = 0;

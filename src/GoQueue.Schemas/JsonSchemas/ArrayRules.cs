@@ -2,9 +2,9 @@ using System.Text.Json;
 
 namespace GoQueue.Schemas.JsonSchemas;
 
-/// <summary>What an array must hold.</summary>
-/// <param name="First">Of the first items, one each.</param>
-/// <param name="Rest">Of those after them; null for anything.</param>
+/// <summary>Constraints on an array.</summary>
+/// <param name="First">One rule for each leading item.</param>
+/// <param name="Rest">The rule for the remaining items; null allows any value.</param>
 internal sealed record ArrayRules(IReadOnlyList<JsonRule> First, JsonRule? Rest, long? MinItems, long? MaxItems, bool IsUnique, JsonRule? Contains, long MinContains, long? MaxContains)
 {
     public bool Check(ref Utf8JsonReader reader, PayloadCheck check)

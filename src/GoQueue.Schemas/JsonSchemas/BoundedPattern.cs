@@ -7,8 +7,9 @@ using GoQueue.Schemas.JsonSchemas.Patterns;
 namespace GoQueue.Schemas.JsonSchemas;
 
 /// <summary>
-/// A pattern of a schema, which anybody may write: matched in time linear in the text where it can be. What looks around or back is given up after <see cref="Patience"/>, which is long, because a busy machine must not make a message wrong. Written as in ECMA-262, whose classes know ASCII
-/// alone, and whose dollar sign does not forgive a line feed.
+/// An untrusted regular expression from a schema, matched in linear time where possible. Patterns with lookarounds or backreferences time
+/// out after <see cref="Patience"/>, which is generous so that a busy machine does not reject valid messages. Follows ECMA-262: character
+/// classes are ASCII-only, and <c>$</c> does not match before a trailing newline.
 /// </summary>
 internal sealed class BoundedPattern
 {
@@ -20,7 +21,7 @@ internal sealed class BoundedPattern
     private readonly Lazy<Regex>? general;
     private readonly bool hasWordBoundary;
 
-    /// <exception cref="JsonException">It is not a pattern.</exception>
+    /// <exception cref="JsonException">The pattern is invalid.</exception>
     public BoundedPattern(string pattern)
     {
         Text = pattern;
@@ -49,7 +50,7 @@ internal sealed class BoundedPattern
 
     public string Text { get; }
 
-    /// <exception cref="RegexMatchTimeoutException">It takes too long.</exception>
+    /// <exception cref="RegexMatchTimeoutException">Matching timed out.</exception>
     public bool Matches(ReadOnlySpan<char> text, PayloadCheck check)
     {
         bool isSimple = general is null || Ascii.IsValid(text) || !(hasWordBoundary || text.ContainsAnyInRange('\uD800', '\uDFFF'));
@@ -80,7 +81,7 @@ internal sealed class BoundedPattern
         }
     }
 
-    /// <summary>The string or name that the reader stands on.</summary>
+    /// <summary>Matches the reader's current string or property name.</summary>
     public bool Matches(ref Utf8JsonReader reader, PayloadCheck check)
     {
         char[]? rented = null;
@@ -106,7 +107,7 @@ internal sealed class BoundedPattern
         }
         catch (NotSupportedException)
         {
-            return new Regex(pattern, RegexOptions.CultureInvariant, Patience); // it looks around or back, or repeats too often
+            return new Regex(pattern, RegexOptions.CultureInvariant, Patience); // lookaround, backreference or too many repetitions
         }
     }
 

@@ -2,10 +2,10 @@ using System.Text.Json;
 
 namespace GoQueue.Schemas.JsonSchemas;
 
-/// <summary>Reads the keywords that bound single values.</summary>
+/// <summary>Parses the keywords that constrain scalar values.</summary>
 internal static class JsonBounds
 {
-    /// <summary>In draft 4 an exclusive bound is a mark on the other one.</summary>
+    /// <summary>Parses numeric bounds. In draft 4, an exclusive bound is a boolean flag on the inclusive keyword.</summary>
     public static NumberBounds? Numbers(JsonPlace place)
     {
         (NumberLimit? minimum, NumberLimit? above) = Limit(place, "minimum", "exclusiveMinimum");
@@ -42,7 +42,9 @@ internal static class JsonBounds
         : value.ValueKind == JsonValueKind.Number && value.GetDouble() is >= 0 and var count && count == Math.Floor(count) ? long.CreateSaturating(count)
         : throw new JsonException($"{place.Pointer}/{keyword} is not a whole number of 0 or more");
 
-    /// <summary>Draft 3 and its users have <c>required</c> as a mark on the property, which means nothing since.</summary>
+    /// <summary>
+    /// Parses a list of property names. Ignores the boolean <c>required</c> of draft 3, which has no meaning in later drafts.
+    /// </summary>
     public static IEnumerable<string> Names(JsonElement? list) => list is not { ValueKind: JsonValueKind.Array } names ? []
         : names.EnumerateArray().Select(static name => name.ValueKind == JsonValueKind.String ? name.GetString()! : throw new JsonException(
             "a list of property names contains a value that is not a string"));

@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace GoQueue.Schemas.JsonSchemas;
 
-/// <summary>One schema inside a document.</summary>
+/// <summary>A subschema and its location in a document.</summary>
 /// <param name="Dynamic">The dynamic scope in which the schema was reached. Null treats dynamic references as static.</param>
 internal sealed record JsonPlace(SchemaNode Node, DynamicScope? Dynamic)
 {
@@ -18,10 +18,10 @@ internal sealed record JsonPlace(SchemaNode Node, DynamicScope? Dynamic)
 
     public bool IsFalse => Schema.ValueKind == JsonValueKind.False;
 
-    /// <summary>Up to draft 7 nothing beside a reference counts.</summary>
+    /// <summary>Whether the siblings of <c>$ref</c> are ignored, as they are up to draft 7.</summary>
     public bool IsOnlyReference => Node["$ref"] is not null && Node.Resource.IgnoresReferenceSiblings;
 
-    /// <summary>What <c>$ref</c> stands for; null without one.</summary>
+    /// <summary>The target of <c>$ref</c>, or null if there is none.</summary>
     public JsonPlace? Target => Follow("$ref");
 
     /// <summary>The schemas that always apply to the same value: the targets of references and the parts of <c>allOf</c>.</summary>
@@ -46,7 +46,7 @@ internal sealed record JsonPlace(SchemaNode Node, DynamicScope? Dynamic)
         _ => null,
     };
 
-    /// <summary>The value of a keyword of its own.</summary>
+    /// <summary>The value of a keyword declared directly on this schema.</summary>
     public JsonElement? this[string keyword] => Keyword(keyword)?.Value;
 
     public JsonPlace? Child(string keyword) => Keyword(keyword) is { IsSchema: true } child ? At(child) : null;

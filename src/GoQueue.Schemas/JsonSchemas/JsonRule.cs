@@ -3,8 +3,8 @@ using System.Text.Json;
 namespace GoQueue.Schemas.JsonSchemas;
 
 /// <summary>
-/// One compiled schema. Reads a value token by token and makes no objects for what fits; alternatives read the same value again from a copy of the reader. A check ends at the last token of the value, or
-/// anywhere when it fails.
+/// A compiled schema. Validates token by token, without allocating for valid input. Alternatives reread the value from a copy of the
+/// reader. On success the reader is on the value's last token; on failure its position is undefined.
 /// </summary>
 internal sealed partial class JsonRule
 {
@@ -14,7 +14,7 @@ internal sealed partial class JsonRule
 
     public JsonTypes Types { get; set; } = JsonTypes.All;
 
-    /// <summary>Null: any value. Of <c>enum</c> or <c>const</c>.</summary>
+    /// <summary>The values allowed by <c>enum</c> or <c>const</c>; null allows any.</summary>
     public JsonElement[]? Values
     {
         get;
@@ -51,12 +51,12 @@ internal sealed partial class JsonRule
 
     public UnevaluatedRules? Unevaluated { get; set; }
 
-    /// <summary>The schemas that look at the same value as this one.</summary>
+    /// <summary>The subschemas that apply to the same value as this schema.</summary>
     public IEnumerable<JsonRule> Beside => ((JsonRule?[])[Reference, Not, If, Then, Else, .. AllOf, .. AnyOf, .. OneOf, .. Objects?.WhenPresent.Select(static entry => entry.Rule) ?? []]).OfType<JsonRule>();
 
     private bool HasCombinations => AllOf.Count > 0 || AnyOf.Count > 0 || OneOf.Count > 0 || Not is not null || If is not null;
 
-    /// <summary>The reader stands on the first token of the value.</summary>
+    /// <summary>Validates a value. The reader must be on its first token.</summary>
     public bool Check(ref Utf8JsonReader reader, PayloadCheck check)
     {
         long start = reader.TokenStartIndex;

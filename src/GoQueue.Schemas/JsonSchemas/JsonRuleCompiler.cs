@@ -4,9 +4,7 @@ using System.Text.Json;
 
 namespace GoQueue.Schemas.JsonSchemas;
 
-/// <summary>
-/// Turns the keywords of schemas into rules. A schema that refers to itself becomes a rule that does.
-/// </summary>
+/// <summary>Compiles schemas into validation rules. A recursive schema becomes a recursive rule.</summary>
 internal sealed class JsonRuleCompiler
 {
     /// <summary>A subschema is compiled again for each dynamic scope. This limits the copies, whose number can be exponential.</summary>
@@ -17,7 +15,7 @@ internal sealed class JsonRuleCompiler
     private long copiedBytes;
 
     /// <exception cref="NotSupportedException">The schema has too many dynamic scopes to be compiled.</exception>
-    /// <exception cref="JsonException">A keyword has a value that it cannot have.</exception>
+    /// <exception cref="JsonException">A keyword has an invalid value.</exception>
     public static JsonRule Compile(JsonPlace place)
     {
         JsonRuleCompiler compiler = new();
@@ -45,7 +43,7 @@ internal sealed class JsonRuleCompiler
             throw new NotSupportedException("the dynamic references have too many combinations of targets");
         }
 
-        RuntimeHelpers.EnsureSufficientExecutionStack(); // a chain of references is as long as its writer likes
+        RuntimeHelpers.EnsureSufficientExecutionStack(); // a chain of references can be arbitrarily long
         JsonRule rule = rules[place] = CompileScalars(place);
         if (!place.IsObject)
         {
@@ -154,7 +152,7 @@ internal sealed class JsonRuleCompiler
         return new JsonRule { Objects = needed };
     }
 
-    /// <summary>A schema that leads back to itself without looking at a smaller part of the value would never end.</summary>
+    /// <summary>Rejects cycles that do not descend into the value, because validation would never end.</summary>
     private static void RefuseLoops(JsonRule rule, HashSet<JsonRule> above, HashSet<JsonRule> fine)
     {
         if (fine.Contains(rule))

@@ -8,7 +8,7 @@ using GoQueue.Schemas.JsonSchemas.Library;
 
 namespace GoQueue.Schemas.JsonSchemas;
 
-/// <summary>JSON Schema of draft 7 and 2020-12; those between them and draft 4 and 6 are taken too.</summary>
+/// <summary>A JSON Schema of draft 7 or 2020-12. Drafts 4, 6 and 2019-09 are also accepted.</summary>
 internal sealed class JsonSchemaDocument : SchemaDocument
 {
     private readonly JsonRule? compiled;

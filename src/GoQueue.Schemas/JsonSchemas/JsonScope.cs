@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace GoQueue.Schemas.JsonSchemas;
 
-/// <summary>The documents that a schema consists of, and how references find their way in them. Nothing outside is ever fetched.</summary>
+/// <summary>Holds the documents of a schema and resolves references among them. Never fetches external documents.</summary>
 internal sealed class JsonScope
 {
     private static readonly Uri DefaultBase = new("schema://registry/");
@@ -15,7 +15,7 @@ internal sealed class JsonScope
     private readonly SchemaNode root;
 
     /// <param name="isLegacy">Resolves references against the document, ignoring embedded ids. Some stored schemas rely on this.</param>
-    /// <exception cref="JsonException">A reference leads nowhere.</exception>
+    /// <exception cref="JsonException">A reference cannot be resolved.</exception>
     public JsonScope(JsonElement main, IEnumerable<(string Name, JsonElement Schema)> references, bool isLegacy = false)
     {
         this.isLegacy = isLegacy;
@@ -51,7 +51,7 @@ internal sealed class JsonScope
     private static (string Address, string Fragment) Split(string reference) =>
         reference.Split('#', 2) is [string address, string fragment] ? (address, Uri.UnescapeDataString(fragment)) : (reference, "");
 
-    /// <summary>Draft 4 has no dollar sign.</summary>
+    /// <summary>Returns <c>$id</c>, or the <c>id</c> of draft 4.</summary>
     private static string IdOf(SchemaNode schema) => schema.GetString("$id") ?? schema.GetString("id") ?? string.Empty;
 
     private SchemaNode AddDocument(string name, JsonElement json)

@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace GoQueue.Schemas.JsonSchemas;
 
-/// <summary>Types of JSON values as schemas know them.</summary>
+/// <summary>The value types of JSON Schema.</summary>
 [Flags]
 internal enum JsonTypes
 {
@@ -12,7 +12,7 @@ internal enum JsonTypes
     Boolean = 2,
     Integer = 4,
 
-    /// <summary>Other than integers.</summary>
+    /// <summary>A number that is not an integer.</summary>
     Fraction = 8,
     String = 16,
     Array = 32,
@@ -28,7 +28,7 @@ internal static class JsonTypeNames
         ("null", JsonTypes.Null), ("boolean", JsonTypes.Boolean), ("number", JsonTypes.Number), ("integer", JsonTypes.Integer), ("string", JsonTypes.String), ("array", JsonTypes.Array), ("object", JsonTypes.Object),
     ];
 
-    /// <exception cref="JsonException">It names no type.</exception>
+    /// <exception cref="JsonException">The type name is unknown.</exception>
     public static JsonTypes Parse(JsonElement? type) => type switch
     {
         null => JsonTypes.All,

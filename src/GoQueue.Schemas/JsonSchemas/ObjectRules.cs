@@ -5,7 +5,7 @@ using System.Text.RegularExpressions;
 
 namespace GoQueue.Schemas.JsonSchemas;
 
-/// <summary>What an object must hold. Properties mostly come in the order of the schema, so the search for one begins after the one before.</summary>
+/// <summary>Constraints on an object. Properties usually arrive in schema order, so each lookup starts after the previous match.</summary>
 internal sealed class ObjectRules
 {
     private readonly Dictionary<string, int> places = [];
@@ -14,7 +14,7 @@ internal sealed class ObjectRules
 
     public IReadOnlyList<(BoundedPattern Pattern, JsonRule Rule)> Patterns { get; init; } = [];
 
-    /// <summary>Of properties that neither a name nor a pattern covers; null for anything.</summary>
+    /// <summary>The rule for properties not matched by a name or pattern; null allows any.</summary>
     public JsonRule? Others { get; init; }
 
     public JsonRule? Names { get; init; }
@@ -23,7 +23,7 @@ internal sealed class ObjectRules
 
     public long? MaxProperties { get; init; }
 
-    /// <summary>Rules for the whole object, for when it has a property.</summary>
+    /// <summary>Rules that apply to the whole object when a given property is present.</summary>
     public IReadOnlyList<(string Property, JsonRule Rule)> WhenPresent { get; init; } = [];
 
     public void Add(string name, JsonRule? rule)
@@ -72,7 +72,7 @@ internal sealed class ObjectRules
             && (WhenPresent.Count == 0 || CheckPresent(whole, check));
     }
 
-    /// <summary>The reader stands on the name, and on the end of the value afterwards.</summary>
+    /// <summary>Validates one property. The reader starts on the name and ends on the value's last token.</summary>
     private bool CheckProperty(ref Utf8JsonReader reader, PropertyRule? property, PayloadCheck check)
     {
         if (property is { IsNamed: true } && Patterns.Count == 0 && Names is null)
@@ -130,10 +130,10 @@ internal sealed class ObjectRules
         return Names!.Check(ref quoted, check);
     }
 
-    /// <summary>Whether a keyword here looks at a property of this name.</summary>
+    /// <summary>Returns whether a keyword of this schema evaluates the property.</summary>
     public bool Covers(string name, PayloadCheck check) => Others is not null || (places.TryGetValue(name, out int place) && properties[place].IsNamed) || Patterns.Any(entry => entry.Pattern.Matches(name, check));
 
-    /// <summary>Those of <see cref="WhenPresent"/> whose property is there.</summary>
+    /// <summary>Returns the <see cref="WhenPresent"/> rules whose property is present.</summary>
     public List<JsonRule> Present(Utf8JsonReader whole, PayloadCheck check)
     {
         List<JsonRule> present = [];
@@ -236,10 +236,10 @@ internal sealed class ObjectRules
 
         public JsonRule? Rule { get; set; }
 
-        /// <summary>It stands among the properties; else it is only required.</summary>
+        /// <summary>Whether the name is listed in <c>properties</c>, and not only in <c>required</c>.</summary>
         public bool IsNamed { get; set; }
 
-        /// <summary>Which one of those that are required; -1 for none.</summary>
+        /// <summary>The index among the required properties; -1 if optional.</summary>
         public int Required { get; set; } = -1;
     }
 }

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 
 namespace GoQueue.Schemas.JsonSchemas;
 
-/// <summary>Bounds of a number. Exclusive ones are kept apart, because a schema may have both.</summary>
+/// <summary>Constraints on a number. Inclusive and exclusive bounds are separate, because a schema may have both.</summary>
 internal sealed record NumberBounds(NumberLimit? Minimum, NumberLimit? Above, NumberLimit? Maximum, NumberLimit? Below, NumberLimit? MultipleOf)
 {
     public bool Check(ref Utf8JsonReader reader, PayloadCheck check)
@@ -26,7 +26,7 @@ internal sealed record NumberBounds(NumberLimit? Minimum, NumberLimit? Above, Nu
     }
 }
 
-/// <summary>Bounds of a string; lengths are in characters of Unicode.</summary>
+/// <summary>Constraints on a string. Lengths are in Unicode code points.</summary>
 internal sealed record TextBounds(long? MinLength, long? MaxLength, BoundedPattern? Pattern)
 {
     public bool Check(ref Utf8JsonReader reader, PayloadCheck check)
@@ -60,7 +60,7 @@ internal sealed record TextBounds(long? MinLength, long? MaxLength, BoundedPatte
         long length = 0;
         foreach (byte one in reader.ValueSpan)
         {
-            length += (one & 0xC0) == 0x80 ? 0 : 1; // all but the later bytes of a character
+            length += (one & 0xC0) == 0x80 ? 0 : 1; // skip UTF-8 continuation bytes
         }
 
         return length;

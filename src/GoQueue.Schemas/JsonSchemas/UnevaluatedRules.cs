@@ -3,12 +3,12 @@ using System.Text.Json;
 namespace GoQueue.Schemas.JsonSchemas;
 
 /// <summary>
-/// What <c>unevaluatedProperties</c> and <c>unevaluatedItems</c> say of those that no other keyword for the same value has looked at. Which alternatives fit decides that, so the value is read again for them; schemas without these keywords never
-/// pay for it.
+/// Implements <c>unevaluatedProperties</c> and <c>unevaluatedItems</c>, which constrain what no other keyword evaluated. That depends on
+/// which alternatives match, so the value is read again. Schemas without these keywords do not incur the cost.
 /// </summary>
 internal sealed record UnevaluatedRules(JsonRule? Properties, JsonRule? Items)
 {
-    /// <summary>The owner's other keywords were satisfied. The reader stands on the first token of the value.</summary>
+    /// <summary>Call after the owner's other keywords have passed, with the reader on the value's first token.</summary>
     public bool Check(Utf8JsonReader value, JsonRule owner, PayloadCheck check)
     {
         bool isObject = value.TokenType == JsonTokenType.StartObject;
@@ -20,7 +20,8 @@ internal sealed record UnevaluatedRules(JsonRule? Properties, JsonRule? Items)
 
         List<JsonRule> applied = [];
         Collect(owner, value, check, applied);
-        return applied.Exists(other => other != owner && (isObject ? other.Unevaluated?.Properties : other.Unevaluated?.Items) is not null) // it has looked at all that was left
+        // Such a nested rule has already evaluated everything that remained.
+        return applied.Exists(other => other != owner && (isObject ? other.Unevaluated?.Properties : other.Unevaluated?.Items) is not null)
             || (isObject ? CheckProperties(value, applied, rule, check) : CheckItems(value, applied, rule, check));
     }
 
@@ -68,7 +69,7 @@ internal sealed record UnevaluatedRules(JsonRule? Properties, JsonRule? Items)
         return !check.HasGivenUp;
     }
 
-    /// <summary>All rules that hold for the same value, and so have looked at their part of it.</summary>
+    /// <summary>Collects all rules that match the same value and have therefore evaluated part of it.</summary>
     private static void Collect(JsonRule? rule, Utf8JsonReader value, PayloadCheck check, List<JsonRule> applied)
     {
         if (rule is null || !check.Step())

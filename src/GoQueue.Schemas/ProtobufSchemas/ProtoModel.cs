@@ -13,10 +13,10 @@ internal sealed class ProtoModel
     {
     }
 
-    /// <summary>Those at the top of the schema itself, in their order.</summary>
+    /// <summary>The schema's own top-level messages, in declaration order.</summary>
     public IReadOnlyList<ProtoMessage> Roots { get; private set; } = [];
 
-    /// <summary>Of the schema itself, those inside others too.</summary>
+    /// <summary>The schema's own messages, including nested ones.</summary>
     public IEnumerable<ProtoMessage> Own => Roots.SelectMany(WithNested);
 
     public static ProtoModel Of(IEnumerable<FileDescriptorProto> files, FileDescriptorProto main)
@@ -62,7 +62,7 @@ internal sealed class ProtoModel
 
 internal sealed class ProtoMessage(string name, string localName, DescriptorProto type, IReadOnlyList<ProtoMessage> nested)
 {
-    /// <summary>With its package, beginning with a dot.</summary>
+    /// <summary>The fully qualified name, with a leading dot.</summary>
     public string Name { get; } = name;
 
     /// <summary>The name without the package.</summary>
@@ -76,7 +76,7 @@ internal sealed class ProtoMessage(string name, string localName, DescriptorProt
     /// <summary>The full name without the leading dot.</summary>
     public string RecordName { get; } = name[1..];
 
-    /// <summary>The key and value of a map, which is a list of them in bytes.</summary>
+    /// <summary>Whether this is the key-value entry of a map, which is encoded as a list of entries.</summary>
     public bool IsMapEntry { get; } = type.Options?.MapEntry == true;
 
     public IReadOnlyDictionary<int, ProtoField> Fields { get; private set; } = new Dictionary<int, ProtoField>();
@@ -94,5 +94,5 @@ internal sealed class ProtoMessage(string name, string localName, DescriptorProt
         field.type == Kind.TypeEnum ? model.Enum(field.TypeName) : null));
 }
 
-/// <param name="OneOf">The choice that it is a part of; null for none.</param>
+/// <param name="OneOf">The oneof that contains the field, or null.</param>
 internal sealed record ProtoField(string Name, int Number, Kind Kind, bool IsRepeated, bool IsRequired, string? OneOf, ProtoMessage? Message, IReadOnlyDictionary<int, string>? Enum);

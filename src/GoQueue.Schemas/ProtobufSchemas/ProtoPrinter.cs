@@ -6,8 +6,8 @@ using Label = Google.Protobuf.Reflection.FieldDescriptorProto.Label;
 namespace GoQueue.Schemas.ProtobufSchemas;
 
 /// <summary>
-/// A descriptor as a <c>.proto</c> file, always in the same layout: for clients that register descriptors, and to see that two texts are the same schema. Comments and options that change neither bytes
-/// nor the names in generated code are left out.
+/// Prints a descriptor as a canonical <c>.proto</c> file, for clients that register descriptors and for detecting identical schemas. Omits
+/// comments, and options that affect neither the encoding nor generated names.
 /// </summary>
 internal sealed class ProtoPrinter
 {

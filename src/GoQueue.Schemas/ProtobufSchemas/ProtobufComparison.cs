@@ -3,8 +3,8 @@ using Kind = Google.Protobuf.Reflection.FieldDescriptorProto.Type;
 namespace GoQueue.Schemas.ProtobufSchemas;
 
 /// <summary>
-/// Whether messages written with one schema can be read with another. Fields may come and go, because their numbers say what they are; what a number stands for may change only to what has the same
-/// bytes, and a message type that may come has to be there.
+/// Checks whether one Protobuf schema can read messages written with another. Fields may be added or removed, because numbers identify
+/// them. A field may change only to a type with the same encoding, and the reader must define every message type of the writer.
 /// </summary>
 internal sealed class ProtobufComparison
 {
@@ -108,7 +108,7 @@ internal sealed class ProtobufComparison
             : null;
     }
 
-    /// <summary>Kinds with the same answer have the same bytes.</summary>
+    /// <summary>Returns the encoding of a field type. Types with the same result are wire-compatible.</summary>
     private static string Bytes(Kind kind) => kind switch
     {
         Kind.TypeInt32 or Kind.TypeInt64 or Kind.TypeUint32 or Kind.TypeUint64 or Kind.TypeBool or Kind.TypeEnum => "varint",

@@ -19,7 +19,7 @@ internal sealed class ProtobufDocument : SchemaDocument
 
     public ProtoModel Model { get; }
 
-    /// <summary>As a descriptor in base64, which some clients read instead of text.</summary>
+    /// <summary>The base64-encoded descriptor, which some clients read instead of text.</summary>
     public override string Serialized
     {
         get
@@ -70,7 +70,7 @@ internal sealed class ProtobufDocument : SchemaDocument
         ProtobufJson.Write(payload[^from.Rest.Length..], shown, json);
     });
 
-    /// <summary>Some clients leave the message type out.</summary>
+    /// <summary>Validates with or without message indexes, because some clients omit them.</summary>
     private protected override bool Fits(ReadOnlySpan<byte> payload, bool isFramed, PayloadCheck check)
     {
         if (Model.Roots.Count == 0)
@@ -86,7 +86,10 @@ internal sealed class ProtobufDocument : SchemaDocument
         return fits || ProtobufWalk.Read(ref from, Model.Roots[0]);
     }
 
-    /// <summary>The message type that the payload names: a count and so many places, each among the messages inside the one before. A zero alone is the first.</summary>
+    /// <summary>
+    /// Reads the message indexes that select the payload's type: a count, then one index per nesting level. A single zero selects the first
+    /// message.
+    /// </summary>
     private ProtoMessage? TypeOf(ref PayloadReader from)
     {
         if (!from.TryReadZigzag(out long depth) || depth is < 0 or > MaxNesting)
@@ -132,7 +135,7 @@ internal sealed class ProtobufDocument : SchemaDocument
         files.Add(name, name == MainFile, new StringReader(text));
     }
 
-    /// <summary>Clients of .NET register the descriptor of their generated code. Null for text.</summary>
+    /// <summary>Decodes a base64 descriptor, which .NET clients register. Returns null for a textual schema.</summary>
     private static FileDescriptorProto? ReadDescriptor(string text)
     {
         byte[] bytes = new byte[text.Length];
@@ -145,7 +148,7 @@ internal sealed class ProtobufDocument : SchemaDocument
         return FileDescriptorSet.Serializer.Deserialize<FileDescriptorProto>(stream);
     }
 
-    /// <summary>The parser goes down with each level, and a process ends when its stack does.</summary>
+    /// <summary>Returns the nesting depth. The parser is recursive, and a stack overflow would end the process.</summary>
     private static int Nesting(string text)
     {
         int depth = 0;

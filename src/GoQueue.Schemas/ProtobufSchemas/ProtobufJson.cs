@@ -4,7 +4,7 @@ using Kind = Google.Protobuf.Reflection.FieldDescriptorProto.Type;
 
 namespace GoQueue.Schemas.ProtobufSchemas;
 
-/// <summary>Shows a message as JSON, with the names of its fields. Only for what <see cref="ProtobufWalk"/> found fine.</summary>
+/// <summary>Renders a message as JSON with field names. The payload must have passed <see cref="ProtobufWalk"/>.</summary>
 internal static class ProtobufJson
 {
     public static void Write(ReadOnlyMemory<byte> bytes, ProtoMessage message, Utf8JsonWriter json)
@@ -27,14 +27,14 @@ internal static class ProtobufJson
             }
             else
             {
-                Write(all[^1], field, json); // the last one counts
+                Write(all[^1], field, json); // the last value wins
             }
         }
 
         json.WriteEndObject();
     }
 
-    /// <summary>The values of each known field, in their order; those that are packed are taken apart.</summary>
+    /// <summary>Returns the values of each known field in order, unpacking packed fields.</summary>
     private static SortedDictionary<int, List<ReadOnlyMemory<byte>>> Split(ReadOnlyMemory<byte> bytes, ProtoMessage message)
     {
         SortedDictionary<int, List<ReadOnlyMemory<byte>>> values = [];

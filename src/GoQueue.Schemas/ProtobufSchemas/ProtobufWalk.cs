@@ -2,7 +2,7 @@ using Kind = Google.Protobuf.Reflection.FieldDescriptorProto.Type;
 
 namespace GoQueue.Schemas.ProtobufSchemas;
 
-/// <summary>Whether bytes are a message of a type. Fields that the type does not know are fine, as everywhere in Protobuf.</summary>
+/// <summary>Validates bytes against a message type. Unknown fields are allowed, as usual in Protobuf.</summary>
 internal static class ProtobufWalk
 {
     public const int Varint = 0;
@@ -62,7 +62,7 @@ internal static class ProtobufWalk
         _ => from.Check.Fail($"wire type {wire} is not known"),
     };
 
-    /// <summary>What a value of the kind begins with.</summary>
+    /// <summary>Returns the wire type of a field type.</summary>
     public static int WireOf(Kind kind) => kind switch
     {
         Kind.TypeDouble or Kind.TypeFixed64 or Kind.TypeSfixed64 => EightBytes,

@@ -2,7 +2,7 @@ using GoQueue.Metadata.Tenants;
 
 namespace GoQueue.Server.Configuration;
 
-/// <summary>The options of who gets in, and of the record of what was done.</summary>
+/// <summary>The authentication and audit log options.</summary>
 internal static class AccessCatalog
 {
     private const string InData = "data";

@@ -1,30 +1,32 @@
 namespace GoQueue.Server.Configuration;
 
-/// <summary>Whether callers are asked who they are, and by what.</summary>
+/// <summary>Authentication settings.</summary>
 internal sealed record AccessOptions
 {
-    /// <summary>Of the key in the data directory, when no other file is named.</summary>
+    /// <summary>The default name of the key file in the data directory.</summary>
     public const string DefaultAdminKeyFileName = "admin.key";
 
-    /// <summary>Off: everybody may do everything.</summary>
+    /// <summary>Whether access control is enabled. If false, everything is allowed.</summary>
     public bool IsOn { get; init; }
 
-    /// <summary>Holds an admin's key that this node takes beside those of the cluster; made with a new key when it is not there.</summary>
+    /// <summary>
+    /// A file with an admin key that this node accepts in addition to the cluster's keys. Created with a new key if missing.
+    /// </summary>
     public string AdminKeyFile { get; init; } = string.Empty;
 
-    /// <summary>Whoever reaches the metrics port may read the metrics.</summary>
+    /// <summary>Whether metrics can be read without authentication.</summary>
     public bool AreMetricsOpen { get; init; } = true;
 
     public AuditOptions Audit { get; init; } = new();
 
-    /// <summary>Null: no tokens are taken.</summary>
+    /// <summary>JWT settings; null disables token authentication.</summary>
     public TokenOptions? Tokens { get; init; }
 }
 
-/// <summary>Where the record of administrative acts is, and how much of it is kept.</summary>
+/// <summary>The location and retention of the audit log.</summary>
 internal sealed record AuditOptions
 {
-    /// <summary>Null: there is none.</summary>
+    /// <summary>The path of the audit log; null disables it.</summary>
     public string? File { get; init; }
 
     public long MaxBytes { get; init; } = 64 << 20;
@@ -32,19 +34,19 @@ internal sealed record AuditOptions
     public int MaxFiles { get; init; } = 10;
 }
 
-/// <summary>Which JWT bearer tokens are taken.</summary>
+/// <summary>Settings for validating JWT bearer tokens.</summary>
 internal sealed record TokenOptions
 {
     /// <summary>The only claim that may be absent: issuers that assign no roles do not send it, and ACLs then name users.</summary>
     public const string DefaultRolesClaim = "roles";
 
-    /// <summary>The claim <c>iss</c>, exactly.</summary>
+    /// <summary>The exact value required in the <c>iss</c> claim.</summary>
     public required string Issuer { get; init; }
 
-    /// <summary>What the claim <c>aud</c> must name.</summary>
+    /// <summary>The value that the <c>aud</c> claim must contain.</summary>
     public required string Audience { get; init; }
 
-    /// <summary>A file with a JSON Web Key Set, or its address; null: where the issuer's own description says.</summary>
+    /// <summary>The path or URL of a JSON Web Key Set; null to use the issuer's discovery document.</summary>
     public required string? Keys { get; init; }
 
     /// <summary>How often the keys are read again, which bounds how long a withdrawn key is accepted.</summary>
@@ -53,19 +55,19 @@ internal sealed record TokenOptions
     /// <summary>The claim that names the user.</summary>
     public required string UserClaim { get; init; }
 
-    /// <summary>The claim with the roles; a dot leads into an object.</summary>
+    /// <summary>The claim that holds the roles. A dot selects a nested property.</summary>
     public required string RolesClaim { get; init; }
 
-    /// <summary>What the issuer's roles are called here; others keep their names.</summary>
+    /// <summary>Maps the issuer's roles to local roles. Unmapped roles keep their names.</summary>
     public required IReadOnlyDictionary<string, string> Roles { get; init; }
 
-    /// <summary>The claim that names the tenant; null: all belong to the default one.</summary>
+    /// <summary>The claim that names the tenant; if null, all users belong to the default tenant.</summary>
     public required string? TenantClaim { get; init; }
 
     /// <summary>Maps values of the tenant claim to tenants. If empty, the value is the tenant name.</summary>
     public required IReadOnlyDictionary<string, string> Tenants { get; init; }
 
-    /// <summary>How far the clocks may be apart.</summary>
+    /// <summary>The tolerated clock skew.</summary>
     public required TimeSpan ClockSkew { get; init; }
 
     /// <summary>The lookup key of a claim value in a mapping. GUIDs match in any case and format; all other values match exactly.</summary>

@@ -1,20 +1,20 @@
 namespace GoQueue.Server.Configuration;
 
-/// <summary>Dedicated threads of the broker; they block on the disk and are not the pool's.</summary>
+/// <summary>The broker's dedicated threads for blocking disk I/O, separate from the thread pool.</summary>
 internal sealed record BrokerThreads
 {
-    /// <summary>They write and flush partitions; as many flushes overlap.</summary>
+    /// <summary>The number of threads that write and fsync partitions, which is also the number of concurrent fsyncs.</summary>
     public required int Committers { get; init; }
 
-    /// <summary>They read old data from the disk.</summary>
+    /// <summary>The number of threads that read older data from disk.</summary>
     public required int Readers { get; init; }
 
     /// <summary>
-    /// What 0 stands for: four for each processor, and 16 at least. Committers spend their time waiting for the disk, and a device ends the flushes that are asked for together nearly as fast as one: with
-    /// as few threads as processors, a node of many quiet partitions is as slow as its flushes one after the other.
+    /// Resolves 0 to four threads per CPU, and at least 16. Committers mostly wait for the disk, which completes concurrent fsyncs almost
+    /// as fast as one. With one thread per CPU, a node with many quiet partitions would run its fsyncs serially.
     /// </summary>
     public static int ResolveCommitters(int given) => given > 0 ? given : Math.Clamp(4 * Environment.ProcessorCount, 16, 64);
 
-    /// <summary>What 0 stands for: one for each processor, but two at least, so that a read never waits for another one's alone.</summary>
+    /// <summary>Resolves 0 to one thread per CPU, and at least two, so that a single read cannot block all others.</summary>
     public static int ResolveReaders(int given) => given > 0 ? given : Math.Clamp(Environment.ProcessorCount, 2, 64);
 }

@@ -1,6 +1,6 @@
 namespace GoQueue.Server.Configuration;
 
-/// <summary>What is wrong with the options about other nodes only in combination.</summary>
+/// <summary>Reports cluster options that are invalid only in combination.</summary>
 internal static class ClusterChecks
 {
     public static void Check(EffectiveConfiguration values, List<string> problems)

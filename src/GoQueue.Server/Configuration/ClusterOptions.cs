@@ -5,7 +5,7 @@ using Endpoint = GoQueue.Metadata.Brokers.Endpoint;
 
 namespace GoQueue.Server.Configuration;
 
-/// <summary>As <c>metadata.engine</c> is written.</summary>
+/// <summary>The values of <c>metadata.engine</c>.</summary>
 internal enum EngineChoice
 {
     Auto,
@@ -13,29 +13,29 @@ internal enum EngineChoice
     DotNext,
 }
 
-/// <summary>What a node is told about the others. Without a list and without a name it is a cluster of its own.</summary>
+/// <summary>Cluster membership settings. Without a peer list or a DNS name, the node forms a single-node cluster.</summary>
 internal sealed record ClusterOptions
 {
     /// <summary>The static list, this node included; empty when there is none.</summary>
     public required IReadOnlyList<PeerAddress> Peers { get; init; }
 
-    /// <summary>The name under which nodes are found; null when there is none.</summary>
+    /// <summary>The DNS name for node discovery, or null.</summary>
     public required Endpoint? SeedDns { get; init; }
 
-    /// <summary>Who is asked for it; null for the operating system.</summary>
+    /// <summary>The DNS server for discovery; null uses the system resolver.</summary>
     public required IPEndPoint? SeedDnsServer { get; init; }
 
     public required int ExpectedNodes { get; init; }
 
-    /// <summary>Null: the cluster draws one.</summary>
+    /// <summary>The cluster ID; null to generate one.</summary>
     public required string? ClusterId { get; init; }
 
     public required string? Rack { get; init; }
 
-    /// <summary>Which Raft carries the metadata quorum; null for the one that the cluster has.</summary>
+    /// <summary>The Raft engine of the metadata quorum; null uses the cluster's existing engine.</summary>
     public required MetadataEngine? Engine { get; init; }
 
-    /// <summary>Under which others reach this node; null leaves it to the address that is listened on. Port 0 means the one that is listened on.</summary>
+    /// <summary>The advertised peer address; null uses the bind address. Port 0 means the bound port.</summary>
     public required Endpoint? AdvertisedPeer { get; init; }
 
     public required Endpoint? AdvertisedHttp { get; init; }

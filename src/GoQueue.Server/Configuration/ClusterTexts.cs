@@ -9,15 +9,15 @@ using Endpoint = GoQueue.Metadata.Brokers.Endpoint;
 
 namespace GoQueue.Server.Configuration;
 
-/// <summary>How the options about other nodes are written: <c>n1=host:port,n2=host:port</c>, <c>name:port</c>, <c>host</c> or <c>host:port</c>.</summary>
+/// <summary>Parses cluster option values: <c>n1=host:port,n2=host:port</c>, <c>name:port</c>, <c>host</c> or <c>host:port</c>.</summary>
 internal static class ClusterTexts
 {
-    /// <summary>What stands for "not given"; an empty text does too.</summary>
+    /// <summary>The value that means "unset". An empty string means the same.</summary>
     public const string None = "none";
 
     public static bool IsNone(string text) => text.Trim().ToLowerInvariant() is None or "";
 
-    /// <summary>Every node once, 1 to 105 of them (five voters and a hundred learners).</summary>
+    /// <summary>Parses a list of 1 to 105 distinct nodes (5 voters and 100 learners).</summary>
     public static bool TryPeers(string text, [NotNullWhen(true)] out IReadOnlyList<PeerAddress>? peers)
     {
         peers = null;
@@ -49,7 +49,9 @@ internal static class ClusterTexts
         return true;
     }
 
-    /// <summary>A host name or address, with or without a port; IPv6 with a port in brackets. Port 0 when there is none.</summary>
+    /// <summary>
+    /// Parses a host name or address with an optional port, which defaults to 0. An IPv6 address with a port needs brackets.
+    /// </summary>
     public static bool TryEndpoint(string text, bool needsPort, [NotNullWhen(true)] out Endpoint? endpoint)
     {
         endpoint = null;
@@ -78,10 +80,10 @@ internal static class ClusterTexts
         return true;
     }
 
-    /// <summary>The value of an option that may be left out.</summary>
+    /// <summary>Parses an optional endpoint.</summary>
     public static Endpoint? EndpointOrNone(string text, bool needsPort) => !IsNone(text) && TryEndpoint(text, needsPort, out Endpoint? endpoint) ? endpoint : null;
 
-    /// <summary>An address with its port, no name.</summary>
+    /// <summary>Parses an IP address and port. Host names are not accepted.</summary>
     public static IPEndPoint? AddressOrNone(string text) =>
         EndpointOrNone(text, needsPort: true) is { } endpoint && IPAddress.TryParse(endpoint.Host, out IPAddress? address) ? new IPEndPoint(address, endpoint.Port) : null;
 

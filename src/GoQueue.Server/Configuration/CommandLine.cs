@@ -1,6 +1,6 @@
 namespace GoQueue.Server.Configuration;
 
-/// <summary>What the command line asks for, with the values it gives.</summary>
+/// <summary>The parsed command line.</summary>
 internal sealed class CommandLine
 {
     public bool Help { get; private set; }
@@ -9,12 +9,12 @@ internal sealed class CommandLine
 
     public bool PrintConfig { get; private set; }
 
-    /// <summary>Ask the node that runs with this configuration whether it is ready, instead of starting one.</summary>
+    /// <summary>Whether to check the readiness of the running node with this configuration, instead of starting a node.</summary>
     public bool CheckReady { get; private set; }
 
     public string? ConfigPath { get; private set; }
 
-    /// <summary>The engine that the metadata of a stopped node is to have; null for an ordinary start.</summary>
+    /// <summary>The engine to convert a stopped node's metadata to; null for a normal start.</summary>
     public string? ConvertMetadata { get; private set; }
 
     public List<GivenValue> Values { get; } = [];
@@ -58,7 +58,7 @@ internal sealed class CommandLine
 
             string? Value()
             {
-                // A word that looks like the next flag is not a value: "--data --node-id x" is a slip, not a directory.
+                // Do not take the next flag as a value: "--data --node-id x" is missing the directory.
                 if (value is null && i + 1 < arguments.Count && !arguments[i + 1].StartsWith("--", StringComparison.Ordinal))
                 {
                     value = arguments[++i];
@@ -86,7 +86,8 @@ internal sealed class CommandLine
                 else if (name.StartsWith('-'))
                 {
                     problems.Add($"{name}: no such flag{Suggest(name)}");
-                    i += equals < 0 && i + 1 < arguments.Count && !arguments[i + 1].StartsWith('-') ? 1 : 0; // its value is no mistake of its own
+                    // Skip the unknown flag's value to avoid a second error.
+                    i += equals < 0 && i + 1 < arguments.Count && !arguments[i + 1].StartsWith('-') ? 1 : 0;
                 }
                 else
                 {

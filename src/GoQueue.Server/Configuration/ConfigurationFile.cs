@@ -4,10 +4,10 @@ using YamlDotNet.RepresentationModel;
 
 namespace GoQueue.Server.Configuration;
 
-/// <summary>Reads the YAML file: nested sections or dotted keys, scalars only. Every mistake is reported with its line.</summary>
+/// <summary>Reads the YAML file: nested sections or dotted keys with scalar values. Reports each error with its line number.</summary>
 internal static class ConfigurationFile
 {
-    /// <summary>More than any real file needs; keeps a wrong path (a device, a log) from being read into memory.</summary>
+    /// <summary>A generous size limit that prevents a wrong path, such as a device or a log, from being read into memory.</summary>
     private const long MaxBytes = 1 << 20;
 
     public static void Read(string path, Func<string, string?> variable, List<GivenValue> values, List<string> problems)
@@ -120,7 +120,8 @@ internal static class ConfigurationFile
             }
             else if (!keys.Add(key))
             {
-                problems.Add($"{key} ({path}:{line}): given twice in the file"); // once nested, once dotted; plain repeats are not valid YAML
+                // Once nested and once dotted; exact duplicates are invalid YAML.
+                problems.Add($"{key} ({path}:{line}): given twice in the file");
             }
             else
             {

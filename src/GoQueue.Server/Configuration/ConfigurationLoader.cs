@@ -3,7 +3,7 @@ using GoQueue.Server.Configuration.Credentials;
 
 namespace GoQueue.Server.Configuration;
 
-/// <summary>What loading came to: either options, or every mistake that was found.</summary>
+/// <summary>The result of loading: either the options or all errors found.</summary>
 internal sealed record ConfigurationOutcome(
     CommandLine CommandLine,
     EffectiveConfiguration Values,
@@ -11,7 +11,7 @@ internal sealed record ConfigurationOutcome(
     IReadOnlyList<string> Problems,
     IReadOnlyList<string> Warnings);
 
-/// <summary>Flags over environment over file over defaults. Finds all mistakes before giving up, so that they are corrected in one go.</summary>
+/// <summary>Loads the configuration. Precedence, highest first: flags, environment, file, defaults. Reports all errors together.</summary>
 internal static class ConfigurationLoader
 {
     public static ConfigurationOutcome Load(IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string> environment)
@@ -21,7 +21,7 @@ internal static class ConfigurationLoader
         List<GivenValue> given = [];
         CommandLine line = CommandLine.Read(arguments, problems);
 
-        // Weakest first, so that the strongest is the last word on its key. Weaker values are checked all the same.
+        // Read in ascending precedence, so the last value wins. Overridden values are still validated.
         string? path = line.ConfigPath ?? environment.GetValueOrDefault(EnvironmentValues.ConfigVariable);
         if (path is not null)
         {
@@ -70,7 +70,7 @@ internal static class ConfigurationLoader
         }
     }
 
-    /// <summary>What is wrong only in combination.</summary>
+    /// <summary>Reports options that are invalid only in combination.</summary>
     public static void CheckTogether(EffectiveConfiguration values, List<string> problems)
     {
         if (values.Get(OptionCatalog.GroupsHeartbeat) * 2 > values.Get(OptionCatalog.GroupsSessionTimeout))

@@ -3,12 +3,12 @@ namespace GoQueue.Server.Configuration;
 /// <summary>What the web console may do.</summary>
 internal enum ConsoleMode
 {
-    /// <summary>Look only.</summary>
+    /// <summary>Read-only access.</summary>
     Read,
 
-    /// <summary>Also change things, as far as the caller may.</summary>
+    /// <summary>Allows changes within the caller's permissions.</summary>
     Write,
 
-    /// <summary>There is none.</summary>
+    /// <summary>The console is disabled.</summary>
     Off,
 }

@@ -1,13 +1,13 @@
 namespace GoQueue.Server.Configuration;
 
-/// <summary>The web console. What can be set may change while the node runs: read it at each use.</summary>
+/// <summary>Web console settings. Settable properties can change at runtime, so read them on each use.</summary>
 internal sealed record ConsoleOptions
 {
     public ConsoleMode Mode { get; set; }
 
-    /// <summary>Of a listener of its own; null for none.</summary>
+    /// <summary>The port of a dedicated console listener, or null.</summary>
     public int? Port { get; init; }
 
-    /// <summary>Names under which browsers reach that listener, beside those that the node knows by itself.</summary>
+    /// <summary>Host names allowed on the console listener, in addition to the node's own.</summary>
     public IReadOnlyList<string> Hosts { get; init; } = [];
 }

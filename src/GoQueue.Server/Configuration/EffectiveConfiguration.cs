@@ -2,7 +2,7 @@ using System.Text;
 
 namespace GoQueue.Server.Configuration;
 
-/// <summary>For every option the texts that were given and where each came from; the last one wins. Only accepted texts get in here.</summary>
+/// <summary>The validated values of every option, with their sources. The last value wins.</summary>
 internal sealed class EffectiveConfiguration
 {
     private readonly Dictionary<string, List<GivenValue>> values;
@@ -20,13 +20,13 @@ internal sealed class EffectiveConfiguration
 
     public string TextOf(Option option) => values[option.Key][^1].Text;
 
-    /// <summary>Everything that was given for it, weakest first; the default is always there.</summary>
+    /// <summary>Returns all values of an option in ascending precedence, starting with the default.</summary>
     public IReadOnlyList<GivenValue> GivenFor(Option option) => values[option.Key];
 
-    /// <summary>Adds a value that is stronger than those before.</summary>
+    /// <summary>Adds a value that takes precedence over the earlier ones.</summary>
     public void Override(GivenValue value) => values[value.Key].Add(value);
 
-    /// <summary>The same values, to add others to.</summary>
+    /// <summary>Returns a copy that can be overridden independently.</summary>
     public EffectiveConfiguration Copy() => new(values.ToDictionary(pair => pair.Key, pair => new List<GivenValue>(pair.Value), StringComparer.Ordinal));
 
     /// <summary>YAML that gives the same configuration when read back; each line says where its value came from.</summary>
@@ -54,7 +54,7 @@ internal sealed class EffectiveConfiguration
 
     private static string Quote(string text)
     {
-        // Plain when nothing in it can mean something to YAML; "${" would be expanded when read back.
+        // Quote only if the text has special meaning in YAML. Escape "${", which would be expanded when read back.
         if (text.Length > 0 && char.IsAsciiLetterOrDigit(text[0]) && text.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or '/'))
         {
             return text;

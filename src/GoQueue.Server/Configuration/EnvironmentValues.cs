@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace GoQueue.Server.Configuration;
 
 /// <summary>
-/// Reads <c>GOQUEUE_*</c>. A name that is none of ours is a warning, not an error. What Kubernetes and the command line tool put there is passed over.
+/// Reads <c>GOQUEUE_*</c> variables. Unknown names cause a warning, not an error. Variables of Kubernetes and the CLI are ignored.
 /// </summary>
 internal static partial class EnvironmentValues
 {
@@ -37,8 +37,8 @@ internal static partial class EnvironmentValues
         || name.StartsWith("GOQUEUE_CLI_", StringComparison.Ordinal);
 
     /// <summary>
-    /// Kubernetes tells every container of the services beside it. A service called <c>goqueue-http</c> is <c>GOQUEUE_HTTP_PORT=tcp://10.96.0.7:8080</c>, under the
-    /// name of one of our options, and half a dozen more.
+    /// Detects the service variables that Kubernetes injects. A service named <c>goqueue-http</c> produces several, including
+    /// <c>GOQUEUE_HTTP_PORT=tcp://10.96.0.7:8080</c>, which collides with an option.
     /// </summary>
     private static bool IsOfAService(string name, string text) => ServiceAddress().IsMatch(text) || ServiceVariable().IsMatch(name);
 

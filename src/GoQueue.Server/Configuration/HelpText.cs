@@ -2,7 +2,7 @@ using System.Text;
 
 namespace GoQueue.Server.Configuration;
 
-/// <summary>What <c>--help</c> prints, from the catalog.</summary>
+/// <summary>Renders <c>--help</c> from the option catalog.</summary>
 internal static class HelpText
 {
     public static string Render()

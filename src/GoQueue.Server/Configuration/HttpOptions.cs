@@ -1,11 +1,14 @@
 namespace GoQueue.Server.Configuration;
 
-/// <summary>Bounds of the HTTP side. Units, defaults and their origin stand in <see cref="OptionCatalog"/>. What can be set may change while the node runs: read it at each use.</summary>
+/// <summary>
+/// HTTP limits. See <see cref="OptionCatalog"/> for units, defaults and their rationale. Settable properties can change at runtime, so read
+/// them on each use.
+/// </summary>
 internal sealed record HttpOptions
 {
     public int MaxConnections { get; set; }
 
-    /// <summary>Of one address; 0 for no bound.</summary>
+    /// <summary>The connection limit per address; 0 for unlimited.</summary>
     public int MaxConnectionsPerAddress { get; set; }
 
     public TimeSpan HeaderTimeout { get; set; }
@@ -16,10 +19,10 @@ internal sealed record HttpOptions
 
     public required int MaxHeaderBytes { get; init; }
 
-    /// <summary>Of one request body, bytes.</summary>
+    /// <summary>The maximum size of one request body in bytes.</summary>
     public int MaxBodyBytes { get; set; }
 
-    /// <summary>Of all request bodies held at one time, bytes.</summary>
+    /// <summary>The maximum total size of all buffered request bodies in bytes.</summary>
     public long BodyMemoryBytes { get; set; }
 
     public int MaxBatchMessages { get; set; }

@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace GoQueue.Server.Configuration;
 
-/// <summary>Which listener a connection came in by. Requests are routed by this, never by the Host header, which the caller chooses.</summary>
+/// <summary>Identifies the listener that accepted a connection. Routing uses this, never the client-controlled Host header.</summary>
 internal enum ListenerKind
 {
     Http,
@@ -11,17 +11,17 @@ internal enum ListenerKind
     Metrics,
 }
 
-/// <summary>The mark that a listener puts on its connections; requests see it through their features.</summary>
-/// <param name="Kind">Which one.</param>
-/// <param name="IsEncrypted">It speaks TLS.</param>
-/// <param name="AsksForCertificates">It checks certificates of clients.</param>
+/// <summary>A connection feature that describes the accepting listener to requests.</summary>
+/// <param name="Kind">The listener type.</param>
+/// <param name="IsEncrypted">Whether the listener uses TLS.</param>
+/// <param name="AsksForCertificates">Whether the listener verifies client certificates.</param>
 internal sealed record ListenerMark(ListenerKind Kind, bool IsEncrypted, bool AsksForCertificates)
 {
-    /// <summary>An HTTP listener for the web console alone.</summary>
+    /// <summary>Whether this is the web console's dedicated HTTP listener.</summary>
     public bool IsConsole { get; init; }
 }
 
-/// <summary>Set on an encrypted connection for which there is no place: it is told once it can read that.</summary>
+/// <summary>Marks a TLS connection that exceeds a limit. The rejection is sent after the handshake.</summary>
 internal sealed record TurnedAway(string Why);
 
 internal static class ListenerMarkExtensions

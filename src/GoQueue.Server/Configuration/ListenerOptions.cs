@@ -2,24 +2,23 @@ using System.Net;
 
 namespace GoQueue.Server.Configuration;
 
-/// <summary>Where the node listens. Port 0 takes a free port, which the ready line announces.</summary>
+/// <summary>Listener addresses. Port 0 selects a free port, which the ready line reports.</summary>
 internal sealed record ListenerOptions
 {
     /// <summary>Address of every listener.</summary>
     public required IPAddress Bind { get; init; }
 
-    /// <summary>REST, health and documentation.</summary>
+    /// <summary>The port for REST, health checks and documentation.</summary>
     public required int HttpPort { get; init; }
 
-    /// <summary>gRPC.</summary>
     public required int GrpcPort { get; init; }
 
-    /// <summary>Kafka clients; null for none.</summary>
+    /// <summary>The Kafka port; null if disabled.</summary>
     public int? KafkaPort { get; init; }
 
-    /// <summary>Metrics in text form.</summary>
+    /// <summary>The port for text-format metrics.</summary>
     public required int MetricsPort { get; init; }
 
-    /// <summary>For other nodes.</summary>
+    /// <summary>The port for traffic between nodes.</summary>
     public required int PeerPort { get; init; }
 }

@@ -1,6 +1,6 @@
 namespace GoQueue.Server.Configuration;
 
-/// <summary>What is logged, and how.</summary>
+/// <summary>The log level and format.</summary>
 internal sealed record LoggingOptions
 {
     public required LogFormat Format { get; init; }

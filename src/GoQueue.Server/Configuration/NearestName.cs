@@ -1,6 +1,6 @@
 namespace GoQueue.Server.Configuration;
 
-/// <summary>Finds what somebody probably meant: the candidate with the smallest edit distance, if it is close enough to be a slip.</summary>
+/// <summary>Suggests a correction for a typo: the candidate with the smallest edit distance, if it is close enough.</summary>
 internal static class NearestName
 {
     public static string? Of(string given, IReadOnlyCollection<string> candidates)
@@ -8,7 +8,7 @@ internal static class NearestName
         string? nearest = null;
         if (given.Length > 2 && candidates.Count(candidate => candidate.StartsWith(given, StringComparison.Ordinal)) == 1)
         {
-            return candidates.First(candidate => candidate.StartsWith(given, StringComparison.Ordinal)); // cut short
+            return candidates.First(candidate => candidate.StartsWith(given, StringComparison.Ordinal)); // a unique prefix
         }
 
         int best = Math.Max(2, given.Length / 3) + 1;

@@ -3,21 +3,21 @@ using System.Diagnostics.CodeAnalysis;
 namespace GoQueue.Server.Configuration;
 
 /// <summary>
-/// One thing that can be configured: its key in files, its flag and environment variable, its default and where that comes from, and
-/// what is allowed. The catalog holds all of them; the reference page is checked against it.
+/// Describes a configuration option: its key, flag, environment variable, default and allowed values. The catalog lists all options, and
+/// the reference page is checked against it.
 /// </summary>
 internal abstract class Option(string key, string fallback, string allowed, string summary)
 {
     /// <summary>Dotted lower-case key, for example <c>storage.tail-cache</c>.</summary>
     public string Key { get; } = key;
 
-    /// <summary>The default, as one would write it.</summary>
+    /// <summary>The default value as text.</summary>
     public string Default { get; } = fallback;
 
-    /// <summary>Bounds and unit in words.</summary>
+    /// <summary>A description of the allowed range and unit.</summary>
     public string Allowed { get; } = allowed;
 
-    /// <summary>What it does, what its extremes do, and where the default comes from.</summary>
+    /// <summary>Describes the option's effect, its extreme values and the rationale for its default.</summary>
     public string Summary { get; } = summary;
 
     /// <summary>Converts an accepted value to a spelling that every release reads, before it is stored in the metadata.</summary>
@@ -33,16 +33,16 @@ internal abstract class Option(string key, string fallback, string allowed, stri
 
     public const string EnvironmentPrefix = "GOQUEUE_";
 
-    /// <summary>Whether a change takes effect while the node runs (<c>goqueue config set</c>); any other takes a restart.</summary>
+    /// <summary>Whether the option can change at runtime (<c>goqueue config set</c>) instead of requiring a restart.</summary>
     public abstract bool ChangesWhileRunning { get; }
 
-    /// <summary>One value for the whole cluster: none of its nodes can be given another one while it runs.</summary>
+    /// <summary>Whether the option is cluster-wide and cannot be overridden per node at runtime.</summary>
     public bool IsOfCluster { get; private protected set; }
 
-    /// <summary>Whether the text is a value that is allowed.</summary>
+    /// <summary>Returns whether the text is a valid value.</summary>
     public abstract bool Accepts(string text);
 
-    /// <summary>Puts the value into options that are in use. Only of options that change while the node runs.</summary>
+    /// <summary>Applies a value to the live options. Only for options that can change at runtime.</summary>
     public abstract void Put(ServerOptions options, string text);
 }
 
@@ -62,22 +62,22 @@ internal sealed class Option<T>(string key, string fallback, string allowed, str
     public override void Put(ServerOptions options, string text) =>
         (put ?? throw new InvalidOperationException($"{Key} does not change while the node runs"))(options, Parse(text));
 
-    /// <summary>Makes it one that changes while the node runs. Whoever needs the value reads it from the options at each use.</summary>
-    /// <param name="how">Puts a value into the options, at the start and at each change.</param>
+    /// <summary>Marks the option as changeable at runtime. Code must read its value on each use.</summary>
+    /// <param name="how">Applies a value at startup and on each change.</param>
     public Option<T> WhileRunning(Action<ServerOptions, T> how)
     {
         put = how;
         return this;
     }
 
-    /// <summary>Makes it one that the metadata has a value of its own for, which nodes follow by themselves: there is nothing to put anywhere.</summary>
+    /// <summary>Marks the option as cluster-wide. Nodes read its value directly from the metadata, so it needs no setter.</summary>
     public Option<T> OfCluster()
     {
         IsOfCluster = true;
         return WhileRunning(static (_, _) => { });
     }
 
-    /// <summary>The value of a text that was accepted before.</summary>
+    /// <summary>Parses an already validated value.</summary>
     public T Parse(string text) =>
         parse(text, out T? value) ? value : throw new InvalidOperationException($"{Key} was read before it was checked");
 }

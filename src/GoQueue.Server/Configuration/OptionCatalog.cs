@@ -5,10 +5,10 @@ using GoQueue.Metadata.Quorum;
 namespace GoQueue.Server.Configuration;
 
 /// <summary>
-/// Every option of the server, in the order in which they are documented and printed. To add one: declare it here, list it in
-/// <see cref="All"/>, and bind it in <see cref="ServerOptions.Bind"/>, or say here with <see cref="Option{T}.WhileRunning"/> where it goes when it may change
-/// while the node runs. A test checks the reference page.
-/// No option holds a secret: it names the file that does, so that values may be shown, logged and attached to reports.
+/// All server options, in documentation order. To add one, declare it here, list it in <see cref="All"/>, and bind it in
+/// <see cref="ServerOptions.Bind"/>, or with <see cref="Option{T}.WhileRunning"/> if it can change at runtime. A test checks the reference
+/// page.
+/// Options name secret files instead of holding secrets, so values are safe to display, log and attach to reports.
 /// </summary>
 internal static class OptionCatalog
 {
@@ -351,16 +351,16 @@ internal static class OptionCatalog
         .. AccessCatalog.All,
     ];
 
-    /// <summary>As it is written in options and answers.</summary>
+    /// <summary>Returns the engine name used in options and responses.</summary>
     public static string NameOf(MetadataEngine engine) => engine.ToString().ToLowerInvariant();
 
-    /// <summary>Null for what is no address of one.</summary>
+    /// <summary>Parses an OTLP collector URL. Returns null if it is invalid.</summary>
     public static Uri? CollectorOf(string text) =>
         Uri.TryCreate(text, UriKind.Absolute, out Uri? address) && address.Scheme is "http" or "https" && address is { UserInfo.Length: 0, Query.Length: 0, Fragment.Length: 0 } ? address : null;
 
     public static Option? Find(string key) => All.FirstOrDefault(option => option.Key == key);
 
-    /// <summary>The key that was probably meant.</summary>
+    /// <summary>Suggests the closest key for a misspelled one.</summary>
     public static string? Nearest(string key) => NearestName.Of(key, [.. All.Select(static option => option.Key)]);
 
     private static Option<string> Advertised(string key, string who) => OptionKinds.Text(key, ClusterTexts.None, "none, or host, or host:port",

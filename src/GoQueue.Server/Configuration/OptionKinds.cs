@@ -5,7 +5,7 @@ using GoQueue.Core.Text;
 
 namespace GoQueue.Server.Configuration;
 
-/// <summary>The kinds of options: how each is written and bounded.</summary>
+/// <summary>Factories for each option type, with its syntax and bounds.</summary>
 internal static class OptionKinds
 {
     private static readonly (string Suffix, long Factor)[] ByteUnits =
@@ -40,7 +40,7 @@ internal static class OptionKinds
         new(key, fallback.ToString(CultureInfo.InvariantCulture), "0 to 65535; 0 selects a free port", summary, (string text, out int value) =>
             int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out value) && value <= ushort.MaxValue);
 
-    /// <summary>-1 for none.</summary>
+    /// <summary>Creates an optional port option; "none" parses as -1.</summary>
     public static Option<int> PortOrNone(string key, string summary) =>
         new(key, ClusterTexts.None, $"{ClusterTexts.None}, or 0 to 65535; 0 selects a free port", summary, (string text, out int value) =>
         {
@@ -80,7 +80,7 @@ internal static class OptionKinds
                 return true;
             }
 
-            // IPAddress.Parse takes "1" for 0.0.0.1, which nobody means.
+            // IPAddress.Parse would accept "1" as 0.0.0.1, which is never intended.
             value = null;
             return (text.Contains(':') || text.Count(c => c == '.') == 3) && IPAddress.TryParse(text, out value);
         });
@@ -96,7 +96,7 @@ internal static class OptionKinds
         };
     }
 
-    /// <summary>The same, or 0 for no bound.</summary>
+    /// <summary>Creates a byte size option in which 0 means unlimited.</summary>
     public static Option<long> BytesOrNone(string key, string least, string most, string summary)
     {
         long lower = ParseBytes(least);
@@ -143,7 +143,7 @@ internal static class OptionKinds
 
     public static bool TryDuration(string text, out TimeSpan value) => DurationParser.TryParseWholeMillis(text, out value);
 
-    /// <summary>As <see cref="TryDuration"/> reads it: in the largest unit that leaves no rest.</summary>
+    /// <summary>Formats a duration for <see cref="TryDuration"/>, in the largest unit that divides it evenly.</summary>
     public static string DurationText(TimeSpan value)
     {
         (string suffix, TimeSpan unit) = TimeUnits.Where(unit => value.Ticks % unit.Unit.Ticks == 0).MaxBy(static unit => unit.Unit);

@@ -1,6 +1,6 @@
 namespace GoQueue.Server.Configuration;
 
-/// <summary>Where a value came from. The later in this list, the stronger: default, file, environment, flag, cluster, node.</summary>
+/// <summary>The source of a value. In ascending precedence: default, file, environment, flag, cluster, node.</summary>
 internal abstract record OptionSource
 {
     public static readonly OptionSource Default = new FromDefault();
@@ -42,5 +42,5 @@ internal abstract record OptionSource
     }
 }
 
-/// <summary>A value as it was given, not yet checked.</summary>
+/// <summary>A raw value before validation.</summary>
 internal readonly record struct GivenValue(string Key, string Text, OptionSource Source);

@@ -11,10 +11,10 @@ using GoQueue.Server.Configuration.Credentials;
 
 namespace GoQueue.Server.Configuration;
 
-/// <summary>The effective configuration of a node. Made only from values that were checked, each alone and all together.</summary>
+/// <summary>The effective configuration of a node, built only from values that were validated individually and in combination.</summary>
 internal sealed record ServerOptions
 {
-    /// <summary>What this node was given, and from where.</summary>
+    /// <summary>The configured values and their sources.</summary>
     public required EffectiveConfiguration Given { get; init; }
 
     public required string DataDirectory { get; init; }
@@ -41,7 +41,7 @@ internal sealed record ServerOptions
 
     public required TracingOptions Tracing { get; init; }
 
-    /// <summary>How long requests under way may take to finish once the node is told to stop.</summary>
+    /// <summary>How long in-flight requests may take to finish during shutdown.</summary>
     public required TimeSpan ShutdownTimeout { get; init; }
 
     public required TlsOptions Tls { get; init; }
@@ -64,7 +64,7 @@ internal sealed record ServerOptions
         return options;
     }
 
-    /// <summary>What is the same until the process ends.</summary>
+    /// <summary>Binds the options that cannot change at runtime.</summary>
     private static ServerOptions BindFixed(EffectiveConfiguration values, TlsOptions tls) => new()
     {
         Given = values,

@@ -1,9 +1,9 @@
 namespace GoQueue.Server.Configuration;
 
-/// <summary>The options that name certificates. Each listener takes those of <c>tls</c> unless it has its own.</summary>
+/// <summary>The TLS options. Each listener uses the <c>tls</c> section unless it has its own certificate.</summary>
 internal static class TlsCatalog
 {
-    /// <summary>What a listener says to take the certificate of <c>tls</c>.</summary>
+    /// <summary>The value that makes a listener use the certificate of <c>tls</c>.</summary>
     public const string Shared = "shared";
 
     public const string Optional = "optional";
@@ -45,7 +45,7 @@ internal static class TlsCatalog
 
     private static Option<string> File(string key, string summary, string kind = "PEM file") => OptionKinds.Text(key, ClusterTexts.None, $"none, or the path of a {kind}", static text => text.Length < 4096, summary);
 
-    /// <summary>Where one certificate is.</summary>
+    /// <summary>The file options of one certificate.</summary>
     internal sealed class CertificateSection(string name, string fallback, string summary)
     {
         public string Name => name;

@@ -3,7 +3,7 @@ using GoQueue.Server.Configuration.Credentials;
 
 namespace GoQueue.Server.Configuration;
 
-/// <summary>Reads the files that the options of <see cref="TlsCatalog"/> name. All mistakes are found at once.</summary>
+/// <summary>Loads the files named by the <see cref="TlsCatalog"/> options and reports all errors together.</summary>
 internal sealed class TlsLoading(EffectiveConfiguration values, List<string> problems)
 {
     public static TlsOptions Load(EffectiveConfiguration values, List<string> problems) => new TlsLoading(values, problems).Load();
@@ -79,7 +79,7 @@ internal sealed class TlsLoading(EffectiveConfiguration values, List<string> pro
         return Try(section, () => PeerTls.Load(new CertificateNames(section.Name, PathOf(section.Certificate)!, PathOf(section.Key), PathOf(section.Password), PathOf(TlsCatalog.PeerAuthority))));
     }
 
-    /// <summary>A key without the certificate it belongs to is a mistake, not something to be passed over.</summary>
+    /// <summary>Reports a key or password file that is configured without its certificate.</summary>
     private void Orphans(TlsCatalog.CertificateSection section, string certificate)
     {
         foreach (Option<string> file in new[] { section.Key, section.Password }.Where(file => PathOf(file) is not null))

@@ -2,7 +2,7 @@ using GoQueue.Server.Configuration.Credentials;
 
 namespace GoQueue.Server.Configuration;
 
-/// <summary>Which listeners speak TLS, and with what. Null for those that do not.</summary>
+/// <summary>The TLS settings of each listener; null for a plaintext listener.</summary>
 internal sealed record TlsOptions
 {
     public ListenerTls? Http { get; init; }
@@ -15,7 +15,7 @@ internal sealed record TlsOptions
 
     public PeerTls? Peer { get; init; }
 
-    /// <summary>Every certificate once.</summary>
+    /// <summary>The distinct certificate sources.</summary>
     public IReadOnlyList<CertificateSource> Sources =>
         [.. new[] { Http?.Source, Grpc?.Source, Kafka?.Source, Metrics?.Source, Peer?.Source }.OfType<CertificateSource>().Distinct()];
 }

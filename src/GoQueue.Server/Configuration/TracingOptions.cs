@@ -1,17 +1,17 @@
 namespace GoQueue.Server.Configuration;
 
-/// <summary>Who else gets the recorded steps in the lives of messages.</summary>
+/// <summary>Export settings for message trace events.</summary>
 internal sealed record TracingOptions
 {
     public required bool ToStandardOutput { get; init; }
 
-    /// <summary>Null for none.</summary>
+    /// <summary>The OTLP collector URL, or null.</summary>
     public required Uri? Collector { get; init; }
 
     public required CollectorProtocol Protocol { get; init; }
 }
 
-/// <summary>How spans travel.</summary>
+/// <summary>The OTLP transport for spans.</summary>
 internal enum CollectorProtocol
 {
     Grpc,

@@ -3,8 +3,8 @@ using System.Text;
 namespace GoQueue.Server.Configuration;
 
 /// <summary>
-/// <c>${NAME}</c> and <c>${NAME:default}</c> in values of the file. Expanded after the file is parsed, so that a value can never become
-/// structure, and once: what a variable holds is not looked at again. <c>$${</c> is a plain <c>${</c>.
+/// Expands <c>${NAME}</c> and <c>${NAME:default}</c> in configuration file values. Expansion runs after parsing, so a value cannot inject
+/// structure, and it is not recursive. <c>$${</c> is a literal <c>${</c>.
 /// </summary>
 internal static class VariableExpansion
 {

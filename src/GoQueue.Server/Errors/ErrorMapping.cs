@@ -2,7 +2,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Server.Errors;
 
-/// <summary>The one total table from <see cref="ErrorCode"/> to what HTTP and gRPC callers see.</summary>
+/// <summary>Maps every <see cref="ErrorCode"/> to its HTTP and gRPC status.</summary>
 public static class ErrorMapping
 {
     // gRPC status codes, by number as in the gRPC specification.

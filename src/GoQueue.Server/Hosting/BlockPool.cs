@@ -6,14 +6,14 @@ using Microsoft.AspNetCore.Connections;
 namespace GoQueue.Server.Hosting;
 
 /// <summary>
-/// The memory that Kestrel reads into and writes from, in blocks of 64 KiB. Its own pool has blocks of 4 KiB, and a block is what one receive takes:
-/// a batch of 64 KiB came in 16 system calls, each with its wake-up.
+/// A pool of 64 KiB blocks for Kestrel's I/O. One receive fills one block, so Kestrel's own 4 KiB blocks need 16 system calls and wake-ups
+/// for a 64 KiB batch.
 /// </summary>
 /// <remarks>
-/// Large blocks are <see cref="MaxBytes"/> together, or a quarter of the node's memory for buffers, those in use and those kept for the next; they never become more. Whoever needs more at
-/// once, such as thousands of callers that each stop in the middle of a request, gets what was asked for (4 KiB) from the shared pool. Any thread.
+/// Used and free blocks together are limited to <see cref="MaxBytes"/> or a quarter of the node's buffer budget. Beyond that, for example
+/// when thousands of clients stall mid-request, callers get the requested size (4 KiB) from the shared pool. Thread-safe.
 /// </remarks>
-/// <param name="node">What the node may hold; the blocks are part of it.</param>
+/// <param name="node">The node's memory budget, which the blocks count against.</param>
 internal sealed class BlockPool(MemoryBudget node) : MemoryPool<byte>, IMemoryPoolFactory<byte>
 {
     public const int BlockBytes = 64 << 10;
@@ -21,7 +21,7 @@ internal sealed class BlockPool(MemoryBudget node) : MemoryPool<byte>, IMemoryPo
 
     private readonly int maxBlocks = (int)(Math.Min(MaxBytes, node.MaxBytes / 4) / BlockBytes);
     private readonly Lock gate = new();
-    private readonly Stack<Block> free = new(); // the last one used goes first: it is still in the processor's cache
+    private readonly Stack<Block> free = new(); // LIFO, because the last used block is still in the CPU cache
     private int made;
 
     public override int MaxBufferSize => BlockBytes;
@@ -38,7 +38,7 @@ internal sealed class BlockPool(MemoryBudget node) : MemoryPool<byte>, IMemoryPo
         }
     }
 
-    /// <summary>Kestrel asks for a pool per queue of its transport; all share this one, and with it the bound.</summary>
+    /// <summary>Returns this pool, so that all of Kestrel's transport queues share one limit.</summary>
     public MemoryPool<byte> Create(MemoryPoolOptions? options = null) => this;
 
     public override IMemoryOwner<byte> Rent(int minBufferSize = -1)
@@ -62,7 +62,7 @@ internal sealed class BlockPool(MemoryBudget node) : MemoryPool<byte>, IMemoryPo
         return new Block(this);
     }
 
-    /// <summary>Nothing: the transport disposes what <see cref="Create"/> gave it, and others may still use it.</summary>
+    /// <summary>Does nothing. Each transport queue disposes the result of <see cref="Create"/> while others may still use it.</summary>
     protected override void Dispose(bool disposing)
     {
     }
@@ -75,7 +75,7 @@ internal sealed class BlockPool(MemoryBudget node) : MemoryPool<byte>, IMemoryPo
         }
     }
 
-    /// <summary>Its array never moves, so the system can fill it without pinning it each time.</summary>
+    /// <summary>A permanently pinned block, which needs no pinning per I/O operation.</summary>
     private sealed class Block(BlockPool pool) : IMemoryOwner<byte>
     {
         public Memory<byte> Memory { get; } = MemoryMarshal.CreateFromPinnedArray(GC.AllocateUninitializedArray<byte>(BlockBytes, pinned: true), 0, BlockBytes);

@@ -22,12 +22,13 @@ using GoQueue.Server.Security.Audit;
 namespace GoQueue.Server.Hosting;
 
 /// <summary>
-/// Puts the real broker together: its disk, its metadata log, its clock and its threads. Everything that is made here is closed here, in the
-/// reverse order.
+/// Assembles the production broker: storage, metadata log, clock and threads. Closes everything that it creates, in reverse order.
 /// </summary>
 internal static class BrokerComposition
 {
-    /// <summary>They wait for the disk nearly all of their time. With more of them ten thousand partitions open no faster.</summary>
+    /// <summary>
+    /// The number of threads that open partitions. They mostly wait for the disk; more threads do not open 10,000 partitions faster.
+    /// </summary>
     private const int OpenerThreads = 16;
 
     private static readonly TimeSpan ServingPatience = TimeSpan.FromSeconds(10);
@@ -58,7 +59,7 @@ internal static class BrokerComposition
             services.GetRequiredService<TroubleTimes>().Join(cluster.Transport);
             NodeSettings settings = services.GetRequiredService<NodeSettings>();
             settings.OnChange(() => claim.Files.Keep(HandleShares.OfThisProcess(options.Http.MaxConnections).Files));
-            settings.Take(cluster.Metadata.Image); // before anything is made with them
+            settings.Take(cluster.Metadata.Image); // before any component uses the settings
             ClusterComposition.StartLoop(stopping => settings.FollowAsync(cluster.Metadata, stopping), closing);
             BrokerEnvironment environment = new()
             {
@@ -87,7 +88,8 @@ internal static class BrokerComposition
             ILogger log = logging.CreateLogger("GoQueue.Server");
             TraceOutputs outputs = new(options.Tracing, options.NodeId, metrics);
             closing.Push(() => new ValueTask(UntilLateAsync("the trace exporters", outputs.CloseAsync(), state, log)));
-            options.Broker.Tracing = options.Broker.Tracing with { Exporters = outputs.All }; // the same object: settings change in it while the node runs
+            // Keep the same broker options object, because runtime changes update it.
+            options.Broker.Tracing = options.Broker.Tracing with { Exporters = outputs.All };
             BrokerNode node = await BrokerNode.OpenAsync(options.Broker, environment, claim.Directory, cluster.Metadata);
             closing.Push(node.DisposeAsync);
             ElectionAudit elections = new(services.GetRequiredService<AuditLog>(), options.NodeId, cluster.Metadata);
@@ -145,7 +147,9 @@ internal static class BrokerComposition
         return member;
     }
 
-    /// <summary>A node that has to wait for others longer than this announces itself and refuses what it cannot serve yet.</summary>
+    /// <summary>
+    /// Waits until the broker is serving. On timeout, the node starts anyway and rejects the requests that it cannot serve yet.
+    /// </summary>
     private static async Task ServingAsync(ClusterMember member, BrokerNode node, RaftMetadataLog metadata, TimeProvider time, CancellationToken cancellationToken)
     {
         using CancellationTokenSource patience = new(ServingPatience, time);
@@ -153,26 +157,26 @@ internal static class BrokerComposition
         try
         {
             await member.WaitUntilServingAsync(either.Token);
-            await node.ReachedAsync(metadata.Image.Version).WaitAsync(either.Token); // what was decided has also been taken up
+            await node.ReachedAsync(metadata.Image.Version).WaitAsync(either.Token); // wait until the partitions have applied it
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            // Its partitions follow as soon as they have leaders.
+            // The partitions become available when they have leaders.
         }
     }
 
-    /// <summary>With nobody there to take anything over, everything is served to the end.</summary>
+    /// <summary>Transfers leadership to other brokers. If none can lead, this node keeps serving until it stops.</summary>
     private static Task HandOverAsync(NodeId self, RaftMetadataLog metadata, ClusterMember member) =>
         metadata.Image.Brokers.Any(broker => broker.Node != self && broker.MayLead) ? member.HandOverAsync() : Task.CompletedTask;
 
-    /// <summary>The partitions first: what they flushed is what the member vouches for.</summary>
+    /// <summary>Closes the partitions first, because the member records a clean shutdown only if they were fsynced.</summary>
     private static async ValueTask CloseAsync(BrokerNode node, ClusterMember member, NodeState state)
     {
         bool isFlushed = false;
         try
         {
             await (state.ClosingLogs = node.CloseAsync(state.Late));
-            isFlushed = node.IsClosedCleanly; // a partition whose disk failed is not vouched for
+            isFlushed = node.IsClosedCleanly; // false if a partition's disk failed
         }
         finally
         {

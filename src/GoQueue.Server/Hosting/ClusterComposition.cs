@@ -21,12 +21,12 @@ using Endpoint = GoQueue.Metadata.Brokers.Endpoint;
 
 namespace GoQueue.Server.Hosting;
 
-/// <summary>A node's place among others: its links, its metadata log, and where it is reached.</summary>
+/// <summary>A node's peer transport, metadata log and advertised peer address.</summary>
 internal sealed record OpenedCluster(PeerTransport Transport, RaftMetadataLog Metadata, Endpoint Self);
 
 /// <summary>
-/// Opens what a node has in common with others, in this order: the peer port, formation (which waits for the others at the very first start),
-/// the metadata log, and joining when the cluster formed without this disk. A node alone passes through without waiting.
+/// Starts a node's cluster components in order: the peer port, formation (which waits for other nodes at first start), the metadata log,
+/// and joining if the cluster formed without this disk. A standalone node does not wait.
 /// </summary>
 internal sealed class ClusterComposition(DataDirectoryClaim claim, ServerOptions options, IServiceProvider services, ITurnScheduler loop, ITurnScheduler background)
 {
@@ -37,7 +37,7 @@ internal sealed class ClusterComposition(DataDirectoryClaim claim, ServerOptions
     private readonly ILoggerFactory logging = services.GetRequiredService<ILoggerFactory>();
     private readonly RaftOptions raft = new();
 
-    /// <param name="closing">Gets what is opened here; the caller closes it in the reverse order, also when this fails.</param>
+    /// <param name="closing">Receives the cleanup actions. The caller runs them in reverse order, even if this method fails.</param>
     public async Task<OpenedCluster> OpenAsync(Stack<Func<ValueTask>> closing, CancellationToken cancellationToken)
     {
         FormationRecord? record = new FormationFile(claim.Directory).Load();
@@ -56,13 +56,13 @@ internal sealed class ClusterComposition(DataDirectoryClaim claim, ServerOptions
         FormationEnvironment environment = FormationEnvironment(transport);
         ClusterFormation formation = new(FormationOptions(transport.Endpoint.Port, formedAlone), environment, claim.Directory);
         record = await formation.RunAsync(cancellationToken);
-        CheckEngine(record); // the others may have been told something else
+        CheckEngine(record); // other nodes may be configured with a different engine
         transport.SetCluster(record.Genesis.ClusterId);
         transport.SetPeers([.. formation.Known, .. Addresses(record.Genesis)]);
         MovedNodes? moved = environment.Finder is { } finder ? new MovedNodes(finder, transport, time) : null;
         StartLoop(moved is null ? null : moved.RunAsync, closing);
 
-        // Reading the metadata blocks on the disk, and the listeners answer meanwhile.
+        // Reading the metadata blocks on disk I/O, and the listeners must stay responsive.
         RaftMetadataLog metadata = await Task.Run(() => OpenMetadata(record.Genesis, transport), cancellationToken);
         closing.Push(metadata.DisposeAsync);
         StartLoop(stopping => guard.WatchAsync(claim.Directory, transport, metadata, stopping), closing);
@@ -95,7 +95,9 @@ internal sealed class ClusterComposition(DataDirectoryClaim claim, ServerOptions
         Gate = gate,
     };
 
-    /// <param name="formedAlone">The id of the cluster of one that this directory was before there was formation; it stays one, and others join it.</param>
+    /// <param name="formedAlone">
+    /// The ID of a single-node cluster whose directory predates the formation protocol. The cluster is kept, and other nodes join it.
+    /// </param>
     private FormationOptions FormationOptions(int boundPort, string? formedAlone)
     {
         Endpoint? self = NodeAddresses.Peer(options, boundPort);
@@ -154,7 +156,7 @@ internal sealed class ClusterComposition(DataDirectoryClaim claim, ServerOptions
             : RaftMetadataLog.Open(directory, genesis, raft, RaftEnvironment(transport));
     }
 
-    /// <summary>The engine is the cluster's, not the node's: two of them cannot elect a leader together.</summary>
+    /// <summary>Checks that the configured engine matches the cluster's. Different engines cannot elect a leader together.</summary>
     private void CheckEngine(FormationRecord? record)
     {
         if (record is not { IsDecided: true, Genesis.Engine: var stored } || options.Cluster.Engine is not { } wanted || stored == wanted)
@@ -172,7 +174,7 @@ internal sealed class ClusterComposition(DataDirectoryClaim claim, ServerOptions
             "on each node's data directory. Nothing was changed.");
     }
 
-    /// <summary>How others know to reach this node: as it says, or as it was found, or as it stands in the genesis.</summary>
+    /// <summary>Returns this node's peer address from the configuration, else from discovery, else from the genesis.</summary>
     private async Task<Endpoint> SelfAsync(Genesis genesis, ClusterFormation formation, PeerTransport transport, MovedNodes? moved, CancellationToken cancellationToken)
     {
         if (NodeAddresses.Peer(options, transport.Endpoint.Port) is { } said)
@@ -189,7 +191,7 @@ internal sealed class ClusterComposition(DataDirectoryClaim claim, ServerOptions
     private static IEnumerable<PeerAddress> Addresses(Genesis genesis) =>
         genesis.Voters.Concat(genesis.Learners).Select(member => new PeerAddress(member.Node, member.Host, member.Port));
 
-    /// <summary>Runs it until <paramref name="closing"/> is worked off.</summary>
+    /// <summary>Runs a background loop until the <paramref name="closing"/> actions run.</summary>
     public static void StartLoop(Func<CancellationToken, Task>? loop, Stack<Func<ValueTask>> closing)
     {
         if (loop is null)
@@ -207,7 +209,10 @@ internal sealed class ClusterComposition(DataDirectoryClaim claim, ServerOptions
         });
     }
 
-    /// <summary>The metadata carries the cluster's id from its first entry on. Every node sees to it; the first one does it. Nodes that form a cluster are of one release.</summary>
+    /// <summary>
+    /// Writes the cluster ID as the first metadata entry. Every node proposes it, and the first proposal wins. Nodes that form a cluster
+    /// run the same release.
+    /// </summary>
     private async Task NameClusterAsync(RaftMetadataLog metadata, FormClusterCommand form, CancellationToken cancellationToken)
     {
         while (metadata.Image.ClusterId is null)

@@ -15,7 +15,7 @@ internal static class GrpcExtensions
     {
         services.AddGrpc(options =>
         {
-            options.IgnoreUnknownServices = true; // the front door answers for them
+            options.IgnoreUnknownServices = true; // the middleware responds to them
             options.MaxReceiveMessageSize = limits.MaxMessageBytes;
             if (access.IsOn || access.Audit.File is not null)
             {
@@ -37,7 +37,7 @@ internal static class GrpcExtensions
         return services;
     }
 
-    /// <summary>Serves every request of a pipeline branch as gRPC: that of the gRPC listener only.</summary>
+    /// <summary>Serves all requests of a pipeline branch as gRPC. Use it only for the gRPC listener's branch.</summary>
     public static void UseGoQueueGrpc(this IApplicationBuilder branch)
     {
         branch.UseRouting();

@@ -3,7 +3,7 @@ using GoQueue.Storage.Directories;
 
 namespace GoQueue.Server.Hosting;
 
-/// <summary>Closes the files of partitions that nobody uses, now and then.</summary>
+/// <summary>Periodically closes the files of idle partitions.</summary>
 internal sealed class IdleFiles : IAsyncDisposable
 {
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(10);
@@ -37,7 +37,7 @@ internal sealed class IdleFiles : IAsyncDisposable
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // the end is asked for
+            // Shutdown was requested.
         }
     }
 }

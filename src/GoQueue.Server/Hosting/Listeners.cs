@@ -10,7 +10,9 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace GoQueue.Server.Hosting;
 
-/// <summary>Opens the listeners. Their order is part of the contract with <see cref="ServerHost"/>: http, grpc, metrics, and if there are such kafka and the console's own.</summary>
+/// <summary>
+/// Configures the listeners. <see cref="ServerHost"/> depends on their order: HTTP, gRPC, metrics, then Kafka and the console if enabled.
+/// </summary>
 internal static class Listeners
 {
     private const int MaxRequestLineBytes = 8 << 10;
@@ -23,7 +25,7 @@ internal static class Listeners
         ConnectionPlaces places = new(kestrel.ApplicationServices.GetRequiredService<OpenConnections>(), handles.Connections, handles.WhyNoMoreConnections, () => shortages.Note(Shortage.Connections));
         ILogger log = kestrel.ApplicationServices.GetRequiredService<ILoggerFactory>().CreateLogger("GoQueue.Tls");
         kestrel.AddServerHeader = false;
-        kestrel.AllowResponseHeaderCompression = false; // nothing secret and attacker-chosen may meet in one compression window
+        kestrel.AllowResponseHeaderCompression = false; // secrets and attacker-chosen data must not be compressed together
         SetLimits(kestrel.Limits, options.Http);
         options.Grpc.ApplyTo(kestrel.Limits);
         kestrel.ApplicationServices.GetRequiredService<NodeSettings>().OnChange(() =>
@@ -61,11 +63,11 @@ internal static class Listeners
             });
             listen.Use(next => connection => places.AdmitAsync(connection, next));
 
-            // Without TLS a listener speaks one protocol: there is no handshake in which the caller could name another.
+            // A plaintext listener supports one protocol, because there is no ALPN negotiation.
             listen.Protocols = kind == ListenerKind.Grpc ? HttpProtocols.Http2 : tls is null ? HttpProtocols.Http1 : HttpProtocols.Http1AndHttp2;
             if (tls is not null)
             {
-                // A caller without TLS passes by it, so that it can read why ClientDoor refuses its requests.
+                // Plaintext clients bypass TLS, so that they can read the error from TlsRequirementMiddleware.
                 ConnectionDelegate? behind = null;
                 PrefaceWatch handshake = new(PrefaceWatch.Tls, options.Http, TimeProvider.System, (connection, _) => behind!(connection));
                 listen.Use(next => connection => handshake.WatchAsync(connection, next));
@@ -88,22 +90,22 @@ internal static class Listeners
         _ => [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11],
     };
 
-    /// <summary>Kestrel has one set of limits for all listeners; what gRPC needs beyond it is lifted per call.</summary>
+    /// <summary>Sets the limits that Kestrel shares across all listeners. gRPC lifts some of them per call.</summary>
     private static void SetLimits(KestrelServerLimits limits, HttpOptions http)
     {
-        limits.MaxConcurrentConnections = null; // ConnectionPlaces counts them
+        limits.MaxConcurrentConnections = null; // enforced by ConnectionLimiter
         SetTimeouts(limits, http);
         limits.MaxRequestHeadersTotalSize = http.MaxHeaderBytes;
         limits.MaxRequestHeaderCount = MaxHeaderCount;
         limits.MaxRequestLineSize = MaxRequestLineBytes;
 
-        // RequestBody holds bodies to the configured size. Kestrel would hang up on a caller that is still sending, who then never sees the 413;
-        // without its limit it reads and drops the rest for up to five seconds.
+        // RequestBody enforces the configured size. Kestrel's limit would disconnect a client that is still sending, which would never see
+        // the 413. Without that limit, Kestrel drains the rest for up to five seconds.
         limits.MaxRequestBodySize = null;
         limits.MinRequestBodyDataRate = new MinDataRate(bytesPerSecond: 240, gracePeriod: TimeSpan.FromSeconds(5));
     }
 
-    /// <summary>Kestrel looks at them when a connection begins.</summary>
+    /// <summary>Sets the timeouts, which Kestrel reads when a connection opens.</summary>
     private static void SetTimeouts(KestrelServerLimits limits, HttpOptions http)
     {
         limits.RequestHeadersTimeout = http.HeaderTimeout;

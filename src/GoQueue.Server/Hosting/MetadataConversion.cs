@@ -9,12 +9,12 @@ using GoQueue.Storage.Directories;
 namespace GoQueue.Server.Hosting;
 
 /// <summary>
-/// Gives the metadata of a stopped node another engine. Both keep votes, entries and snapshots in the same files, so it is the genesis that changes: one file,
-/// replaced as a whole.
+/// Switches a stopped node's metadata to another Raft engine. Both engines store votes, entries and snapshots in the same files, so only
+/// the genesis file is replaced.
 /// </summary>
 internal static class MetadataConversion
 {
-    /// <returns>What was done, in a sentence.</returns>
+    /// <returns>A one-sentence description of the result.</returns>
     /// <exception cref="StartRefusedException">Nothing was changed; the message says why and what to do.</exception>
     public static string Run(string dataDirectory, string engine)
     {

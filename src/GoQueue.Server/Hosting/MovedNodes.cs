@@ -6,8 +6,8 @@ using GoQueue.Server.Peers;
 namespace GoQueue.Server.Hosting;
 
 /// <summary>
-/// Looks the name of the nodes up again after the cluster was formed: a node found by a name may come back with another address, as pods do, and maybe all of them at once.
-/// Then nobody reaches anybody by what the metadata says, and the metadata cannot be changed.
+/// Repeats DNS discovery after formation, because nodes such as pods can restart with new addresses. If all move together, the addresses in
+/// the metadata are unreachable and the metadata cannot be updated.
 /// </summary>
 internal sealed class MovedNodes(IPeerFinder finder, PeerTransport transport, TimeProvider time)
 {
@@ -15,7 +15,9 @@ internal sealed class MovedNodes(IPeerFinder finder, PeerTransport transport, Ti
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
-    /// <summary>Where the name has this node now; null when it does not know it for a while, which is so where only ready nodes have names.</summary>
+    /// <summary>
+    /// Returns this node's current address in DNS. Returns null on timeout, which happens where only ready nodes are published.
+    /// </summary>
     public async Task<PeerAddress?> FindSelfAsync(CancellationToken cancellationToken)
     {
         long started = time.GetTimestamp();
@@ -32,7 +34,7 @@ internal sealed class MovedNodes(IPeerFinder finder, PeerTransport transport, Ti
         return null;
     }
 
-    /// <summary>Runs until cancelled. Asks only while a node is not reached.</summary>
+    /// <summary>Runs until cancelled. Queries DNS only while a node is unreachable.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         try
@@ -51,7 +53,7 @@ internal sealed class MovedNodes(IPeerFinder finder, PeerTransport transport, Ti
         }
         catch (OperationCanceledException)
         {
-            // The node stops.
+            // The node is stopping.
         }
     }
 }

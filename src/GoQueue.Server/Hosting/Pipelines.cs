@@ -15,10 +15,13 @@ using GoQueue.Server.Security.Tenants;
 
 namespace GoQueue.Server.Hosting;
 
-/// <summary>Which requests go where: one branch for each listener, with its own routes, so that no route is reachable by another port.</summary>
+/// <summary>Builds a separate request pipeline for each listener, so that no route is reachable through another port.</summary>
 internal static class Pipelines
 {
-    /// <summary>Answers that may have megabytes, most of which are repetitions. Who reads them sends a credential that no other web site can make a browser send, so nobody learns anything from their length.</summary>
+    /// <summary>
+    /// Routes with large, repetitive responses that are worth compressing. Their length leaks nothing, because another site cannot make a
+    /// browser send the required credential.
+    /// </summary>
     private static readonly FrozenSet<string> LongLists = FrozenSet.Create(StringComparer.OrdinalIgnoreCase, "/v1/topics", "/v1/topic/stats", "/v1/groups", "/v1/admin/partitions", "/openapi/v1.json");
 
     public static void Map(WebApplication app)
@@ -92,7 +95,7 @@ internal static class Pipelines
 
             if (context.Response.StatusCode == StatusCodes.Status413PayloadTooLarge && RestContext.Publishes(context))
             {
-                broker.IfOpen?.PublishRefused?.Invoke(ErrorCode.MessageTooLarge); // no partition has seen it
+                broker.IfOpen?.PublishRefused?.Invoke(ErrorCode.MessageTooLarge); // rejected before reaching a partition
             }
 
             await access.EndedAsync(context, context.Response.StatusCode < StatusCodes.Status400BadRequest ? "ok" : $"refused: {context.Response.StatusCode}");

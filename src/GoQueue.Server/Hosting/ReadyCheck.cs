@@ -6,8 +6,8 @@ using GoQueue.Server.Runtime;
 namespace GoQueue.Server.Hosting;
 
 /// <summary>
-/// Asks the node that runs on this machine whether it is ready: what a container's health check calls, as small images hold no curl. It takes the
-/// same flags, variables and file as the node, and so finds its port.
+/// Checks the readiness of the local node, for container health checks in images without curl. Finds the port from the same flags,
+/// variables and file as the node.
 /// </summary>
 internal static class ReadyCheck
 {
@@ -26,7 +26,8 @@ internal static class ReadyCheck
         try
         {
             using SocketsHttpHandler handler = new() { UseProxy = false };
-            handler.SslOptions.RemoteCertificateValidationCallback = static (_, shown, _, _) => shown is not null; // the node on this very machine, whose certificate is for other names; nothing secret is sent
+            // The node is local and its certificate is for other names. The request contains no secrets.
+            handler.SslOptions.RemoteCertificateValidationCallback = static (_, shown, _, _) => shown is not null;
             using HttpClient http = new(handler) { Timeout = Timeout };
             using HttpResponseMessage answer = await http.GetAsync(new Uri($"{(isEncrypted ? "https" : "http")}://{node}/ready"));
             byte[] text = await answer.Content.ReadAsByteArrayAsync();

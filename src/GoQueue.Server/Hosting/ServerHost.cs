@@ -16,8 +16,8 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 namespace GoQueue.Server.Hosting;
 
 /// <summary>
-/// One node: its listeners, its endpoints and its broker. <see cref="StartAsync"/> opens the listeners first, so that health can be asked
-/// while the broker recovers, and returns when the node is ready. <see cref="StopAsync"/> lets requests finish, then closes the broker.
+/// Hosts one node: its listeners, endpoints and broker. <see cref="StartAsync"/> opens the listeners first, so that health checks work
+/// during recovery, and returns when the node is ready. <see cref="StopAsync"/> drains requests, then closes the broker.
 /// </summary>
 internal sealed class ServerHost : IAsyncDisposable
 {
@@ -44,7 +44,7 @@ internal sealed class ServerHost : IAsyncDisposable
         log = app.Services.GetRequiredService<ILoggerFactory>().CreateLogger("GoQueue.Server");
     }
 
-    /// <summary>What the listeners are bound to; known once started.</summary>
+    /// <summary>The bound addresses. Available after startup.</summary>
     public ServerAddresses Addresses => addresses ?? throw new InvalidOperationException("the node has not been started");
 
     /// <summary>Whether the listeners are open; the node may not be ready yet.</summary>
@@ -55,18 +55,19 @@ internal sealed class ServerHost : IAsyncDisposable
     /// <summary>See <see cref="GoQueue.Broker.BrokerApi.NextDue"/>; for hosts that move the clock ahead.</summary>
     public UnixMillis? NextDue(UnixMillis time) => broker?.NextDue(time);
 
-    /// <param name="logging">Where log lines go; it outlives the host.</param>
-    /// <param name="clocks">Null: the system's.</param>
+    /// <param name="logging">The logger factory, which outlives the host.</param>
+    /// <param name="clocks">The clocks; null for the system clock.</param>
     public static ServerHost Build(ServerOptions options, BrokerFactory openBroker, ILoggerFactory logging, NodeClocks? clocks = null)
     {
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ApplicationName = "goqueue-server" });
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => Listeners.Configure(kestrel, options));
         ServerServices.Add(builder.Services, options, clocks ?? NodeClocks.System);
 
-        // Signals are handled by the process, and log lines by the factory that was there before the host.
+        // The process handles signals and supplies the logger factory.
         builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
         builder.Services.Replace(ServiceDescriptor.Singleton(logging));
-        builder.Services.AddSingleton((logging as KeepingLoggerFactory)?.Recent ?? new RecentLog()); // hosts of tests have their own
+        // Test hosts supply their own logger factory.
+        builder.Services.AddSingleton((logging as KeepingLoggerFactory)?.Recent ?? new RecentLog());
         builder.Services.Replace(ServiceDescriptor.Singleton<IMemoryPoolFactory<byte>>(static all => new BlockPool(all.GetRequiredService<MemoryBudget>())));
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = options.ShutdownTimeout);
 
@@ -97,8 +98,9 @@ internal sealed class ServerHost : IAsyncDisposable
     }
 
     /// <summary>
-    /// Moves leaderships to other nodes while it still serves (<see cref="BrokerComposition"/>: half of the time at most), drains until three quarters of it are over, cuts what is left, then
-    /// closes the broker. Its flushes are never cut, they are the point; what only makes the next start faster is left out when there is no time for it.
+    /// Shuts the node down. Transfers leadership while still serving (at most half of the timeout, see <see cref="BrokerComposition"/>),
+    /// drains until three quarters of the timeout, aborts remaining requests, then closes the broker. Fsyncs are never interrupted. Work
+    /// that only speeds up the next startup is skipped if time runs out.
     /// </summary>
     public async Task StopAsync()
     {

@@ -7,15 +7,15 @@ using Microsoft.AspNetCore.Connections;
 namespace GoQueue.Server.Hosting;
 
 /// <summary>
-/// The life of the process: read the configuration, claim the data directory, start, announce, wait for a signal, stop. Standard output
-/// carries exactly one line, the announcement (or what <c>--help</c> and its like were asked for); everything else goes to standard error.
+/// Runs the process: loads the configuration, locks the data directory, starts, prints the ready line, waits for a signal and stops.
+/// Standard output contains only the ready line, or the output of flags such as <c>--help</c>. Everything else goes to standard error.
 /// </summary>
 internal static class ServerProcess
 {
-    /// <param name="arguments">Of the command line.</param>
-    /// <param name="environment">Variables by name.</param>
-    /// <param name="change">Changes what was configured; for hosts of tests (ADR 0015), null everywhere else.</param>
-    /// <param name="wrap">Puts something before the opened broker; likewise.</param>
+    /// <param name="arguments">The command-line arguments.</param>
+    /// <param name="environment">The environment variables.</param>
+    /// <param name="change">Overrides the options. Only for test hosts (ADR 0015); otherwise null.</param>
+    /// <param name="wrap">Decorates the opened broker. Only for test hosts; otherwise null.</param>
     public static async Task<int> RunAsync(
         IReadOnlyList<string> arguments,
         IReadOnlyDictionary<string, string> environment,
@@ -99,7 +99,7 @@ internal static class ServerProcess
         using StopSignals signals = new(log);
         using StopDeadline deadline = new(options.ShutdownTimeout, log, Environment.Exit, signals.Stopping);
 
-        // Claimed before any listener opens: a second start on the same directory must say that, and not that a port is taken.
+        // Lock before opening listeners, so that a second process reports the directory conflict instead of a port conflict.
         using DataDirectoryClaim claim = DataDirectoryClaim.Take(options, TimeProvider.System);
         BrokerFactory openBroker = BrokerComposition.For(claim, options);
         if (wrap is not null)
@@ -120,7 +120,7 @@ internal static class ServerProcess
         }
         catch (OperationCanceledException) when (signals.Stopping.IsCancellationRequested)
         {
-            // Told to stop while starting: leave as after a start.
+            // Stopped during startup: continue with the normal shutdown.
         }
         catch (IOException failure) when (failure.InnerException is AddressInUseException)
         {

@@ -24,7 +24,7 @@ using GoQueue.Server.Security;
 
 namespace GoQueue.Server.Hosting;
 
-/// <summary>Everything that the node is made of, except the broker, which is opened later.</summary>
+/// <summary>Registers all services of the node except the broker, which opens later.</summary>
 internal static class ServerServices
 {
     public static void Add(IServiceCollection services, ServerOptions options, NodeClocks clocks)

@@ -4,7 +4,7 @@ using GoQueue.Server.Runtime;
 
 namespace GoQueue.Server.Hosting;
 
-/// <summary>SIGTERM and SIGINT: the first asks for an orderly stop, the second ends the process at once.</summary>
+/// <summary>Handles SIGTERM and SIGINT. The first signal starts a graceful shutdown; the second exits immediately.</summary>
 internal sealed class StopSignals : IDisposable
 {
     private readonly CancellationTokenSource stopping = new();
@@ -40,7 +40,7 @@ internal sealed class StopSignals : IDisposable
         context.Cancel = true;
         if (Interlocked.Increment(ref seen) > 1)
         {
-            // Nothing is lost that was acknowledged: this is the same as a crash, and the next start recovers.
+            // Equivalent to a crash: no acknowledged data is lost, and the next startup recovers.
             Log.CutShort(log);
             Environment.Exit(ExitCodes.Aborted);
         }

@@ -1,6 +1,6 @@
 namespace GoQueue.Server.Observability;
 
-/// <summary>Makes the loggers of this process, and knows what they wrote last.</summary>
+/// <summary>A logger factory that also retains recent log events.</summary>
 internal sealed class KeepingLoggerFactory(RecentLog recent, TopicNameEnricher topicNames, ILoggerProvider provider, LogFilters filters)
     : LoggerFactory([provider], filters)
 {

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Options;
 
 namespace GoQueue.Server.Observability;
 
-/// <summary>Which lines are written, by who writes them. Loggers that are in use follow each change.</summary>
+/// <summary>Log level filters by category. Changes apply to existing loggers.</summary>
 internal sealed class LogFilters(LoggingOptions options) : IOptionsMonitor<LoggerFilterOptions>
 {
     private Action<LoggerFilterOptions, string?>? listener;
@@ -14,7 +14,7 @@ internal sealed class LogFilters(LoggingOptions options) : IOptionsMonitor<Logge
 
     public IDisposable? OnChange(Action<LoggerFilterOptions, string?> listener)
     {
-        this.listener = listener; // the one factory
+        this.listener = listener; // there is only one logger factory
         return null;
     }
 
@@ -24,16 +24,16 @@ internal sealed class LogFilters(LoggingOptions options) : IOptionsMonitor<Logge
     {
         LoggerFilterOptions filters = new() { MinLevel = level };
 
-        // The web framework tells at Information what our own log and metrics say already, once for each request.
+        // ASP.NET logs every request at Information, which duplicates the server's own logs and metrics.
         filters.AddFilter("Microsoft", level > LogLevel.Warning ? level : LogLevel.Warning);
         if (level > LogLevel.Debug)
         {
-            // What a caller's frames make of a connection, up to a critical line for each frame of a flood. Our own layers log their failures.
+            // Clients can trigger these logs, up to one critical line per frame in a flood. The server's own layers log their failures.
             filters.AddFilter("Microsoft.AspNetCore.Server.Kestrel.Http2", LogLevel.None);
             filters.AddFilter("Grpc", LogLevel.None);
         }
 
-        filters.AddFilter("Microsoft.Extensions.Hosting", LogLevel.None); // a failed start is told by the process, in a sentence
+        filters.AddFilter("Microsoft.Extensions.Hosting", LogLevel.None); // the process reports startup failures itself
         return filters;
     }
 }

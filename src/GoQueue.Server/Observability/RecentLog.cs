@@ -3,10 +3,10 @@ using Serilog.Events;
 
 namespace GoQueue.Server.Observability;
 
-/// <summary>The newest lines of the log, for whoever asks this node what happened. Events are kept as they are and become text only then. Any thread.</summary>
+/// <summary>Buffers recent log events for diagnostics and formats them only on request. Thread-safe.</summary>
 internal sealed class RecentLog : ILogEventSink
 {
-    /// <summary>Lines kept: hours of an ordinary node, and less than a megabyte.</summary>
+    /// <summary>The number of events retained. Covers hours on a typical node, in less than a megabyte.</summary>
     public const int Capacity = 2000;
 
     private readonly Lock gate = new();
@@ -25,7 +25,7 @@ internal sealed class RecentLog : ILogEventSink
         }
     }
 
-    /// <summary>At most so many of the newest, oldest first, as text for people.</summary>
+    /// <summary>Formats up to the given number of the most recent events, oldest first.</summary>
     public IReadOnlyList<string> Lines(int count)
     {
         LogEvent[] events;

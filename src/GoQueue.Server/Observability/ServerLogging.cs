@@ -11,7 +11,7 @@ namespace GoQueue.Server.Observability;
 /// <summary>Structured logs on standard error, through Microsoft.Extensions.Logging so that no other module knows the writer.</summary>
 internal static class ServerLogging
 {
-    /// <summary>Follows changes of the level.</summary>
+    /// <summary>Creates a logger factory that follows runtime changes of the log level.</summary>
     public static KeepingLoggerFactory Create(LoggingOptions options)
     {
         ITextFormatter formatter = options.Format == LogFormat.Json ? new JsonFormatter(renderMessage: true) : new TextLogFormatter();
@@ -35,7 +35,7 @@ internal static class ServerLogging
         return new KeepingLoggerFactory(recent, topicNames, provider, filters);
     }
 
-    /// <summary>The text with control characters made visible, so that what a caller sent can never start a line of its own.</summary>
+    /// <summary>Escapes control characters, so that client input cannot forge log lines.</summary>
     public static string OneLine(string text) =>
         text.Any(char.IsControl) ? string.Concat(text.Select(static c => char.IsControl(c) ? $"\\u{(int)c:x4}" : c.ToString())) : text;
 }

@@ -4,7 +4,7 @@ using GoQueue.Core.Peers;
 
 namespace GoQueue.Server.Peers;
 
-/// <summary>What goes between this node and the others. Counted by the side that asks; labels are the three channels.</summary>
+/// <summary>Peer traffic metrics, counted by the requesting side and labelled by channel.</summary>
 internal sealed class PeerMetrics : IDisposable
 {
     private readonly Meter meter;

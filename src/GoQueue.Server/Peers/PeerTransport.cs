@@ -9,12 +9,12 @@ using GoQueue.Server.Peers.Protocol;
 namespace GoQueue.Server.Peers;
 
 /// <summary>
-/// The real <see cref="IPeerTransport"/>: framed TCP connections, three for each link (docs/internals/peer-protocol.md). Opened by
-/// <see cref="StartAsync"/>; handlers may be named before and after it.
+/// The production <see cref="IPeerTransport"/>: three framed TCP connections per link (docs/internals/peer-protocol.md). Handlers may be
+/// registered before or after <see cref="StartAsync"/>.
 /// </summary>
 internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
 {
-    /// <summary>Signs of life in one time-out for silence.</summary>
+    /// <summary>The number of keep-alive intervals per silence timeout.</summary>
     private const int TicksOfSilence = 4;
 
     private readonly PeerTransportOptions options;
@@ -53,7 +53,7 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
     /// <summary>Whether the node proved a cluster secret when this node last connected to it.</summary>
     public bool HasAuthenticated(NodeId node) => outbound.TryGetValue(node, out OutboundLink? link) && link.HasAuthenticated;
 
-    /// <summary>Null counts nothing.</summary>
+    /// <summary>Null disables metrics.</summary>
     public PeerMetrics? Metrics
     {
         get;
@@ -64,10 +64,10 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
         }
     }
 
-    /// <summary>What the peer port is bound to; known once started.</summary>
+    /// <summary>The bound address of the peer port. Available after startup.</summary>
     public IPEndPoint Endpoint => listener.Endpoint;
 
-    /// <exception cref="IOException">The address is in use or not one of this machine.</exception>
+    /// <exception cref="IOException">The address is in use or is not local.</exception>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         await listener.StartAsync(cancellationToken);
@@ -75,8 +75,7 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
     }
 
     /// <summary>
-    /// The node became part of a cluster. Every link is made anew, so that from now on both ends of each have shown the same id; until then they
-    /// carry nothing but formation.
+    /// Sets the cluster ID and reconnects all links, so that both ends exchange it. Until then, links carry only formation messages.
     /// </summary>
     public void SetCluster(string id)
     {
@@ -94,7 +93,10 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
         }
     }
 
-    /// <summary>Asks who listens at an address, which may be this node. Codes: Unreachable, PreconditionFailed (somebody who must not be talked to).</summary>
+    /// <summary>
+    /// Returns the identity of the node at an address, which may be this node. Codes: Unreachable, PreconditionFailed (the handshake was
+    /// rejected).
+    /// </summary>
     public async Task<Result<PeerIdentity>> ProbeAsync(string host, int port, CancellationToken cancellationToken)
     {
         DialOutcome outcome = await dialer.DialAsync(host, port, HelloPurpose.Probe, PeerChannel.Control, 0, null, cancellationToken);
@@ -186,7 +188,7 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
 
     public void OnLinkChange(Action<PeerLinkChange> observer) => observers.Add(observer);
 
-    /// <summary>Closes the port first, so that whoever tries again at once is refused and knows.</summary>
+    /// <summary>Closes the port first, so that peers that reconnect immediately are refused and detect the shutdown.</summary>
     public async ValueTask DisposeAsync()
     {
         lock (settingPeers)
@@ -208,13 +210,15 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
         await Task.WhenAll(removed);
     }
 
-    /// <summary>Nodes of this cluster that made a link to this one, where they say they are reached, else where they called from. Some may be gone.</summary>
+    /// <summary>
+    /// The cluster's nodes that have connected to this node, with their advertised or else source addresses. Entries may be stale.
+    /// </summary>
     public IReadOnlyCollection<PeerAddress> Callers => [.. callers.Values];
 
-    /// <summary>Whether there is no link to some node of the list.</summary>
+    /// <summary>Whether any known peer is disconnected.</summary>
     public bool MissesAny => outbound.Values.Any(static link => link.Connection(PeerChannel.Control) is null);
 
-    /// <summary>A node of the list may be reached here; tried now if there is no link to it.</summary>
+    /// <summary>Suggests an address for a known peer. It is tried immediately if the peer is disconnected.</summary>
     public void Suggest(PeerAddress address)
     {
         if (outbound.TryGetValue(address.Node, out OutboundLink? link) && link.Connection(PeerChannel.Control) is null)
@@ -253,8 +257,8 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
     }
 
     /// <summary>
-    /// A busy thread pool lets ticks pile up and then runs them in one burst, ahead of what was received meanwhile: only the first of a burst counts, or everybody
-    /// would be taken for silent at once.
+    /// Runs the keep-alive checks. A busy thread pool can run queued ticks in a burst, ahead of received data. Only the first tick of a
+    /// burst counts, or all peers would appear silent.
     /// </summary>
     private void Tick()
     {

@@ -5,12 +5,12 @@ using GoQueue.Server.Peers.Authentication;
 
 namespace GoQueue.Server.Peers;
 
-/// <summary>What a node says of itself to others, and how patient it is with them.</summary>
+/// <summary>The identity and timeouts of the peer transport.</summary>
 internal sealed record PeerTransportOptions
 {
     public required NodeId Self { get; init; }
 
-    /// <summary>Of the data directory.</summary>
+    /// <summary>The incarnation of the data directory.</summary>
     public required Guid Incarnation { get; init; }
 
     /// <summary>Where to listen; port 0 takes a free one.</summary>
@@ -19,19 +19,19 @@ internal sealed record PeerTransportOptions
     /// <summary>Null while the node belongs to no cluster.</summary>
     public string? ClusterId { get; init; }
 
-    /// <summary>Under which others should reach this node; empty leaves it to them.</summary>
+    /// <summary>The advertised host; if empty, peers determine it.</summary>
     public string AdvertisedHost { get; init; } = string.Empty;
 
-    /// <summary>Zero for the port that is listened on.</summary>
+    /// <summary>The advertised port; zero for the bound port.</summary>
     public int AdvertisedPort { get; init; }
 
     /// <summary>
-    /// Nothing heard for so long is silence. One second, 100 ms to 60 s: shorter takes a busy machine for a dead one, longer delays what waits for
-    /// evidence. A closed connection is evidence at once and does not wait for it.
+    /// The time without received data after which a peer counts as silent. Default 1 s, range 100 ms to 60 s. Shorter values mistake busy
+    /// machines for dead ones; longer values delay failure detection. A closed connection is detected immediately.
     /// </summary>
     public TimeSpan SilenceTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Longest pause between two attempts to connect; they begin at 10 ms and double.</summary>
+    /// <summary>The maximum reconnect backoff. The backoff starts at 10 ms and doubles.</summary>
     public TimeSpan MaxBackoff { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Null for connections without TLS.</summary>
@@ -40,6 +40,6 @@ internal sealed record PeerTransportOptions
     /// <summary>Which connections need the cluster secret.</summary>
     public PeerGate Gate { get; init; } = PeerGate.Open;
 
-    /// <summary>For a handshake, which may meet a busy machine.</summary>
+    /// <summary>The handshake timeout, which allows for a busy peer.</summary>
     public TimeSpan HandshakeTimeout => SilenceTimeout * 2;
 }

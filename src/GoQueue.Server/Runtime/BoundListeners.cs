@@ -1,6 +1,6 @@
 namespace GoQueue.Server.Runtime;
 
-/// <summary>What the listeners are bound to, for the broker, which opens after them and tells the cluster where it is.</summary>
+/// <summary>Passes the listeners' bound addresses to the broker, which opens later and registers them with the cluster.</summary>
 internal sealed class BoundListeners
 {
     private ServerAddresses? addresses;

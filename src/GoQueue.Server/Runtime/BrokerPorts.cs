@@ -11,9 +11,9 @@ using GoQueue.Server.Configuration;
 namespace GoQueue.Server.Runtime;
 
 /// <summary>
-/// The broker as the endpoints see it. Listeners open before the broker has recovered, so that health can be asked; until
-/// <see cref="Open"/> the pipelines refuse every other request, and after it everything goes straight through. Partitions are those wherever they
-/// are led; <see cref="Here"/> has only this node's.
+/// The broker's interfaces for endpoints. Listeners open before recovery so that health checks work; the pipelines reject all other
+/// requests until <see cref="Open"/> is called. Partition operations are routed to the leader, while <see cref="Here"/> covers only this
+/// node's partitions.
 /// </summary>
 internal sealed class BrokerPorts(ServerOptions options) : ITopicRequests, IPartitionRoutes, IProducerRequests, IMetadataView
 {

@@ -1,14 +1,14 @@
 namespace GoQueue.Server.Runtime;
 
-/// <summary>What the process ends with.</summary>
+/// <summary>Process exit codes.</summary>
 internal static class ExitCodes
 {
     public const int Stopped = 0;
 
-    /// <summary>An operating failure after the start; the log has it.</summary>
+    /// <summary>A runtime failure after startup; see the log.</summary>
     public const int Failed = 1;
 
-    /// <summary>The configuration is wrong; every mistake is on standard error.</summary>
+    /// <summary>The configuration is invalid. All errors are printed to standard error.</summary>
     public const int BadConfiguration = 2;
 
     /// <summary>The data directory is in use, belongs to another node, or was written by a newer version.</summary>

@@ -3,7 +3,7 @@ using GoQueue.Metadata;
 
 namespace GoQueue.Server.Runtime;
 
-/// <summary>What this node knows of the cluster, as clients ask for it.</summary>
+/// <summary>This node's view of the cluster metadata, for serving clients.</summary>
 internal interface IMetadataView
 {
     /// <summary>This node.</summary>

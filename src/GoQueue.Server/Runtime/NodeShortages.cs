@@ -2,7 +2,10 @@ using GoQueue.Core;
 
 namespace GoQueue.Server.Runtime;
 
-/// <summary>What this node ran out of a moment ago. It refuses what it has no room for, and that passes: a shortage is told until it has not come again for a while.</summary>
+/// <summary>
+/// Tracks resources that this node recently exhausted, causing rejected requests. A shortage is reported until it has not recurred for a
+/// while.
+/// </summary>
 internal sealed class NodeShortages
 {
     private static readonly TimeSpan ToldFor = TimeSpan.FromSeconds(30);
@@ -18,12 +21,12 @@ internal sealed class NodeShortages
         memory.OnShortage = () => Note(Shortage.Memory);
     }
 
-    /// <summary>Any thread.</summary>
+    /// <summary>Records a shortage. Thread-safe.</summary>
     public void Note(Shortage what) => Volatile.Write(ref last[(int)what], Math.Max(1, time.GetTimestamp()));
 
     public bool Has(Shortage what) => Volatile.Read(ref last[(int)what]) is var when && when != 0 && time.GetElapsedTime(when) < ToldFor;
 
-    /// <summary>In sentences that say what it means and what to do; empty when there is none.</summary>
+    /// <summary>Describes each current shortage with its impact and remedy.</summary>
     public IReadOnlyList<string> Problems() => [.. Enum.GetValues<Shortage>().Where(Has).Select(Describe)];
 
     private string Describe(Shortage what) => what switch
@@ -46,15 +49,15 @@ internal sealed class NodeShortages
 
 internal enum Shortage
 {
-    /// <summary>The budget for buffers was used up: a request was refused before it began.</summary>
+    /// <summary>The buffer budget was exhausted, so a request was rejected before processing.</summary>
     Memory,
 
-    /// <summary>The runtime had none left.</summary>
+    /// <summary>The runtime ran out of memory.</summary>
     Heap,
 
-    /// <summary>The system let the process open no more files.</summary>
+    /// <summary>The process ran out of file descriptors.</summary>
     Handles,
 
-    /// <summary>All places for connections were taken.</summary>
+    /// <summary>The connection limit was reached.</summary>
     Connections,
 }

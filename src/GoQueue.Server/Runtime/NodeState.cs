@@ -1,6 +1,6 @@
 namespace GoQueue.Server.Runtime;
 
-/// <summary>Where the node is in its life: starting, ready, draining. Only forward. Read by any request.</summary>
+/// <summary>The node's lifecycle phase: starting, ready, draining. It only advances, and any request may read it.</summary>
 internal sealed class NodeState : IDisposable
 {
     private readonly CancellationTokenSource draining = new();
@@ -12,13 +12,13 @@ internal sealed class NodeState : IDisposable
 
     public bool IsReady => phase == NodePhase.Ready;
 
-    /// <summary>Cancelled when draining begins: whoever waits for messages answers now.</summary>
+    /// <summary>Cancelled when draining begins. Long polls must then respond immediately.</summary>
     public CancellationToken Draining => draining.Token;
 
-    /// <summary>It was told to stop and still serves: who spreads load should send nothing new.</summary>
+    /// <summary>Whether shutdown has begun while the node still serves. Load balancers should stop sending new requests.</summary>
     public bool IsHandingOver => isHandingOver;
 
-    /// <summary>Cancelled when a stop has used up nearly all of its time: what can be left to the next start is.</summary>
+    /// <summary>Cancelled when shutdown is close to its timeout. Work that the next startup can redo is then skipped.</summary>
     public CancellationToken Late => late.Token;
 
     /// <summary>Completes when the partition logs are flushed and closed. Null until the shutdown reaches that step.</summary>

@@ -2,15 +2,17 @@ using System.Globalization;
 
 namespace GoQueue.Server.Runtime;
 
-/// <summary>Whether the processors of the machine are busy, with this node or with anything else. Looks only when it is asked, so an idle node pays nothing. Any thread.</summary>
-/// <param name="time">Spaces the looks.</param>
-/// <param name="readTimes">As <see cref="ReadTimes"/>.</param>
+/// <summary>
+/// Reports whether the machine's CPUs are busy, from any process. Samples only on demand, so an idle node has no overhead. Thread-safe.
+/// </summary>
+/// <param name="time">Limits the sampling rate.</param>
+/// <param name="readTimes">Reads the CPU times; see <see cref="ReadTimes"/>.</param>
 internal sealed class ProcessorLoad(TimeProvider time, Func<string?> readTimes)
 {
     private const string TimesPath = "/proc/stat";
     private const int BusyPercent = 70;
 
-    /// <summary>The kernel counts in steps of 10 ms.</summary>
+    /// <summary>The minimum sampling interval. The kernel counts in ticks of 10 ms.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
     private readonly Lock gate = new();
@@ -18,7 +20,7 @@ internal sealed class ProcessorLoad(TimeProvider time, Func<string?> readTimes)
     private (long Idle, long All) seen;
     private volatile bool isBusy;
 
-    /// <summary>The line of the kernel with the times of all processors; null where there is none to be had.</summary>
+    /// <summary>Returns the aggregate CPU line of /proc/stat, or null if it is unavailable.</summary>
     public static string? ReadTimes()
     {
         try
@@ -31,7 +33,7 @@ internal sealed class ProcessorLoad(TimeProvider time, Func<string?> readTimes)
         }
     }
 
-    /// <summary>Between the last two looks; false when the system does not say.</summary>
+    /// <summary>Returns whether the CPUs were busy between the last two samples; false if unknown.</summary>
     public bool IsBusy()
     {
         if (time.GetElapsedTime(Volatile.Read(ref lookedAt)) >= Interval && gate.TryEnter())
@@ -52,7 +54,7 @@ internal sealed class ProcessorLoad(TimeProvider time, Func<string?> readTimes)
         return isBusy;
     }
 
-    /// <summary>After the name: user, nice, system, idle, waiting for a disk, two of interrupts, and withheld by the host.</summary>
+    /// <summary>Parses the fields after the name: user, nice, system, idle, iowait, irq, softirq and steal.</summary>
     private static (long Idle, long All) Parse(string? line)
     {
         long[] ticks = [.. (line ?? string.Empty).Split(' ', StringSplitOptions.RemoveEmptyEntries).Skip(1).Take(8).Select(static field => long.TryParse(field, CultureInfo.InvariantCulture, out long count) ? count : 0)];

@@ -7,7 +7,7 @@ using GoQueue.Metadata.Quorum;
 
 namespace GoQueue.Server.Runtime;
 
-/// <summary>A recovered broker behind its ports. <see cref="CloseAsync"/> drains, flushes and leaves the clean-shutdown marks.</summary>
+/// <summary>The interfaces of a recovered broker. <see cref="CloseAsync"/> drains, fsyncs and writes the clean-shutdown markers.</summary>
 internal sealed record RunningBroker : BrokerApi
 {
     [SetsRequiredMembers]
@@ -16,16 +16,16 @@ internal sealed record RunningBroker : BrokerApi
 
     public Func<Task> CloseAsync { get; init; }
 
-    /// <summary>Null on a node that takes part in no cluster.</summary>
+    /// <summary>Cluster administration; null on a node outside a cluster.</summary>
     public IClusterRequests? Cluster { get; init; }
 
-    /// <summary>The first step of a stop, while everything still serves: moves leaderships to other nodes. Null where there is nobody to take them.</summary>
+    /// <summary>Transfers leadership as the first shutdown step, while the node still serves. Null if there are no other nodes.</summary>
     public Func<Task>? HandOverAsync { get; init; }
 
-    /// <summary>Counts a publish that was refused before the broker saw it. Null on a broker that counts nothing.</summary>
+    /// <summary>Counts a publish that was rejected before reaching the broker. Null on a broker without metrics.</summary>
     public Action<ErrorCode>? PublishRefused { get; init; }
 
-    /// <summary>What the peer port is bound to; null on a node without one.</summary>
+    /// <summary>The bound address of the peer port; null if there is none.</summary>
     public IPEndPoint? PeerEndpoint { get; init; }
 
     /// <summary>Null on a node whose metadata log has no quorum.</summary>

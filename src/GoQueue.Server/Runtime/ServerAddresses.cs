@@ -4,23 +4,23 @@ using System.Text.Json;
 
 namespace GoQueue.Server.Runtime;
 
-/// <summary>What the listeners are really bound to. The peer port opens with the broker.</summary>
+/// <summary>The listeners' bound addresses. The peer port opens together with the broker.</summary>
 internal sealed record ServerAddresses(IPEndPoint Http, IPEndPoint Grpc, IPEndPoint Metrics, IPEndPoint? Peer)
 {
-    /// <summary>Null without such a listener.</summary>
+    /// <summary>The Kafka address; null if that listener is disabled.</summary>
     public IPEndPoint? Kafka { get; init; }
 
-    /// <summary>Null without a listener for the web console alone.</summary>
+    /// <summary>The address of the dedicated console listener, or null.</summary>
     public IPEndPoint? Console { get; init; }
 
-    /// <summary>What Kestrel reports of a listener, for example <c>http://[::1]:80</c>.</summary>
+    /// <summary>Parses a listener address that Kestrel reports, such as <c>http://[::1]:80</c>.</summary>
     public static IPEndPoint Parse(string address)
     {
         Uri uri = new(address);
         return new IPEndPoint(IPAddress.Parse(uri.Host), uri.Port); // not its Authority, which leaves out port 80
     }
 
-    /// <summary>The one line that tells whoever started the process where to find it.</summary>
+    /// <summary>Formats the ready line, which reports the bound addresses to the parent process.</summary>
     public string ToReadyLine()
     {
         using MemoryStream line = new();

@@ -5,11 +5,12 @@ using Microsoft.AspNetCore.Connections.Features;
 namespace GoQueue.Server.Runtime;
 
 /// <summary>
-/// Sockets that never take the last handles of the process. A burst of callers is accepted faster than those without a place are told so and closed, and with no handle left the runtime ends the process.
-/// The system gives out the lowest free number, so the number of a new socket says how many are in use.
+/// A socket transport that keeps file descriptors in reserve. A burst of connections is accepted faster than the excess can be rejected,
+/// and the runtime aborts when no descriptor is left. The OS assigns the lowest free number, so a new socket's descriptor shows how many
+/// are in use.
 /// </summary>
-/// <param name="sockets">Opens them.</param>
-/// <param name="highest">The highest number that a connection may have.</param>
+/// <param name="sockets">The underlying transport.</param>
+/// <param name="highest">The highest descriptor number that a connection may have.</param>
 internal sealed class SparingTransport(IConnectionListenerFactory sockets, int highest) : IConnectionListenerFactory
 {
     public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>

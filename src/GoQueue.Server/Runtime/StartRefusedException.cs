@@ -1,6 +1,6 @@
 namespace GoQueue.Server.Runtime;
 
-/// <summary>The node must not start as asked. The message says why and what to do; the process ends with the code.</summary>
+/// <summary>Aborts startup. The message gives the cause and the remedy, and the process exits with the given code.</summary>
 internal sealed class StartRefusedException(int exitCode, string message, Exception? inner = null) : Exception(message, inner)
 {
     public int ExitCode { get; } = exitCode;

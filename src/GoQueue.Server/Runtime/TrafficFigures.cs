@@ -3,12 +3,12 @@ using System.Net.Sockets;
 
 namespace GoQueue.Server.Runtime;
 
-/// <summary>Bytes of a connection as the kernel counts them (TCP_INFO of Linux), so that counting costs nothing while nobody asks.</summary>
-/// <param name="Received">From the client.</param>
-/// <param name="Acknowledged">Sent to the client and received there.</param>
+/// <summary>A connection's byte counters, read on demand from the kernel (Linux TCP_INFO), so counting adds no overhead.</summary>
+/// <param name="Received">Bytes received from the client.</param>
+/// <param name="Acknowledged">Bytes sent to and acknowledged by the client.</param>
 internal readonly record struct TrafficFigures(long Received, long Acknowledged)
 {
-    // linux/tcp.h, struct tcp_info: its fields keep their places for ever.
+    // From struct tcp_info in linux/tcp.h, whose field offsets are stable.
     private const int ProtocolTcp = 6;
     private const int TcpInfo = 11;
     private const int AcknowledgedAt = 120;

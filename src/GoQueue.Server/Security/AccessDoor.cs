@@ -9,14 +9,14 @@ using Microsoft.AspNetCore.Connections.Features;
 namespace GoQueue.Server.Security;
 
 /// <summary>
-/// What every request passes once its endpoint is known: who is it, and may it do what the endpoint declares, as far as the route tells. Names in bodies are asked for when they are read.
-/// Afterwards administrative acts go into the audit log.
+/// Authenticates each routed request and authorizes the endpoint's declared permissions against the route values. Names in the body are
+/// authorized when the body is read. Completed administrative operations are written to the audit log.
 /// </summary>
 internal sealed class AccessDoor(
     AccessGate gate, CallerAuthentication authentication, CredentialCheck credentials, FailureBrake brake,
     AccessMetrics metrics, AuditLog audit)
 {
-    /// <summary>Null when the request may go on. Codes: Unauthenticated, PermissionDenied.</summary>
+    /// <summary>Returns null if the request may proceed. Codes: Unauthenticated, PermissionDenied.</summary>
     public ValueTask<Error?> RefuseAsync(HttpContext http)
     {
         if (http.GetEndpoint() is { } endpoint && endpoint.Metadata.GetMetadata<IAllowAnonymous>() is null)
@@ -39,12 +39,12 @@ internal sealed class AccessDoor(
         return default;
     }
 
-    /// <summary>For the metrics listener, which has no endpoints.</summary>
+    /// <summary>Checks a request to the metrics listener, which has no endpoints.</summary>
     public async ValueTask<Error?> RefuseMetricsAsync(HttpContext http) =>
         await AuthenticateAsync(http) ?? gate.Refuse(http, AccessActions.Describe, ResourceKind.Cluster);
 
-    /// <summary>The request is over.</summary>
-    /// <param name="result">How it ended, in a word.</param>
+    /// <summary>Writes the audit entry of a completed request.</summary>
+    /// <param name="result">The outcome, as one word.</param>
     public ValueTask EndedAsync(HttpContext http, string result)
     {
         if (http.Features.Get<AuditTrail>() is not { } trail)
@@ -63,7 +63,7 @@ internal sealed class AccessDoor(
 
     private async ValueTask<Error?> IdentifyAsync(HttpContext http, Endpoint endpoint) => await AuthenticateAsync(http) ?? Refuse(http, endpoint);
 
-    /// <summary>Who is it? Null when that is known now. Codes: Unauthenticated, MetadataUnavailable.</summary>
+    /// <summary>Authenticates the caller. Returns null on success. Codes: Unauthenticated, MetadataUnavailable.</summary>
     public async ValueTask<Error?> AuthenticateAsync(HttpContext http)
     {
         if (await authentication.EstablishAsync(http) is not { } refusal)
@@ -79,7 +79,7 @@ internal sealed class AccessDoor(
         return refusal;
     }
 
-    /// <summary>Somebody did not prove who it is: that is counted and noted, and whoever goes on like this waits.</summary>
+    /// <summary>Counts and audits a failed authentication, and throttles clients that fail repeatedly.</summary>
     public ValueTask FailedAsync(HttpContext http, Error refusal)
     {
         CountFailure(http, refusal);
@@ -116,7 +116,7 @@ internal sealed class AccessDoor(
         return null;
     }
 
-    /// <summary>From here on the gate notes what an administrative act is about.</summary>
+    /// <summary>Attaches an audit trail to an administrative request. Authorization checks then add their resources to it.</summary>
     private void Note(HttpContext http)
     {
         if (audit.IsOn && http.GetEndpoint() is { } endpoint && IsAudited(http.Request.Method, endpoint))
@@ -126,7 +126,7 @@ internal sealed class AccessDoor(
             bool isFrequent = IsFrequent(endpoint);
             foreach ((string name, object? value) in http.Request.RouteValues.Where(value => needs.Any(need => need.Names == value.Key) ? !gate.IsOn : !isFrequent))
             {
-                trail.Add($"{name} {value}"); // such as the key or the node: the gate is asked for none of them
+                trail.Add($"{name} {value}"); // such as a key or node, which no authorization check records
             }
 
             http.Features.Set(trail);

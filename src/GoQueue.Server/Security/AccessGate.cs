@@ -13,18 +13,18 @@ using GoQueue.Server.Security.Tenants;
 namespace GoQueue.Server.Security;
 
 /// <summary>
-/// The one place that decides who may do what: by the name of a resource and never by whether there is one, so that neither the answer nor its time reveals names. It follows the
-/// metadata log. Hot paths keep a decision as long as <see cref="Policy"/> is the same object.
+/// Makes all authorization decisions, using the ACLs from the metadata log. A decision depends on a resource's name, never on its
+/// existence, so neither responses nor timing reveal names. Hot paths may cache a decision while <see cref="Policy"/> is the same object.
 /// </summary>
 internal sealed class AccessGate(
     AccessOptions options, CredentialCheck credentials, IMetadataView metadata, AccessMetrics metrics, AuditLog audit)
 {
     private volatile Compiled compiled = new(AccessRegistry.Empty, TenantRegistry.Empty);
 
-    /// <summary>False: everybody may do everything.</summary>
+    /// <summary>Whether access control is enabled. If false, everything is allowed.</summary>
     public bool IsOn { get; } = options.IsOn;
 
-    /// <summary>The rules as they are now; another object also when keys or tenants change.</summary>
+    /// <summary>The current ACLs. The instance also changes when keys or tenants change.</summary>
     public AccessPolicy Policy
     {
         get
@@ -43,17 +43,17 @@ internal sealed class AccessGate(
     public AccessDecision Decide(Caller caller, AccessActions action, ResourceKind kind, string name) =>
         IsOn ? Policy.Decide(caller.User, caller.Roles, caller.Tenant, action, kind, name) : new AccessDecision(IsAllowed: true, null);
 
-    /// <summary>For lists: whether the caller may know of it.</summary>
+    /// <summary>Returns whether listings may show the resource to the caller.</summary>
     public bool Shows(HttpContext http, ResourceKind kind, string name) => !IsOn || Decide(http.Caller(), AccessActions.Describe, kind, name).IsAllowed;
 
-    /// <summary>Null when the caller may, else the refusal to answer with. Code: PermissionDenied.</summary>
+    /// <summary>Authorizes an action. Returns null if it is allowed. Code: PermissionDenied.</summary>
     public Error? Refuse(HttpContext http, AccessActions action, ResourceKind kind, string name = "")
     {
         AuditTrail? act = http.Features.Get<AuditTrail>();
         act?.Add(kind, name);
         if (act is null && kind == ResourceKind.Group && action == AccessActions.Consume && audit.IsOn && DeadLetterTopic.IsOne(name))
         {
-            audit.Counted(http.Caller(), "redrive", name, "ok"); // which reads the dead letters as a group of their name
+            audit.Counted(http.Caller(), "redrive", name, "ok"); // a redrive consumes as a group named after the dead-letter topic
         }
 
         if (!IsOn)
@@ -98,7 +98,10 @@ internal sealed class AccessGate(
         return endpoint.Metadata.GetMetadata<NeedsAdminAttribute>() is null ? refusal : RefuseAllButAdmins(http);
     }
 
-    /// <summary>For writes that only name the producer of their transaction. Null when the caller may use its transactional id. Codes: PermissionDenied, MetadataUnavailable.</summary>
+    /// <summary>
+    /// Authorizes a write that identifies its transaction only by producer ID. Returns null if the caller may use the transactional ID.
+    /// Codes: PermissionDenied, MetadataUnavailable.
+    /// </summary>
     public Error? RefuseTransaction(HttpContext http, ProducerId producer)
     {
         if (!IsOn)
@@ -109,7 +112,7 @@ internal sealed class AccessGate(
         MetadataImage image = metadata.Image;
         if (!image.Transactions.TryGet(producer, out TransactionImage? known))
         {
-            // Ids are given out once: one from before that belongs to no transaction never will, and the partition refuses it.
+            // Producer IDs are never reused. An issued ID without a transaction will never get one, and the partition rejects it.
             return producer.Value < image.NextProducerId.Value ? null : new Error(ErrorCode.MetadataUnavailable, $"the transaction of producer {producer} is not yet known to this node; retry the request");
         }
 
@@ -120,10 +123,11 @@ internal sealed class AccessGate(
         }
 
         _ = Denied(caller, AccessActions.Publish, ResourceKind.Transaction, known.Name);
-        return new Error(ErrorCode.PermissionDenied, $"{caller} may not write in the transaction of producer {producer}"); // whose name is nobody's business
+        // Do not reveal the transactional ID.
+        return new Error(ErrorCode.PermissionDenied, $"{caller} may not write in the transaction of producer {producer}");
     }
 
-    /// <summary>For endpoints that declare nothing, or that they are for admins.</summary>
+    /// <summary>Requires the admin role. Used for admin endpoints and endpoints that declare no permission.</summary>
     public Error? RefuseAllButAdmins(HttpContext http)
     {
         Caller caller = http.Caller();
@@ -137,10 +141,13 @@ internal sealed class AccessGate(
         return new Error(ErrorCode.PermissionDenied, $"{caller} does not have the {AccessRoles.Admin} role, which this operation requires");
     }
 
-    /// <summary>How the cluster calls what the caller names so.</summary>
+    /// <summary>Converts a caller's name for a resource to the internal name.</summary>
     public string Enter(HttpContext http, string name) => IsOn ? http.Caller().Names.Enter(name) : name;
 
-    /// <summary>What the declarations of the endpoint ask of the names in a body, which are those of the cluster from here on. Null when the caller may.</summary>
+    /// <summary>
+    /// Converts the names in a request body to internal names and checks the endpoint's declared permissions on them. Returns null if
+    /// allowed.
+    /// </summary>
     public Error? RefuseBody(HttpContext http, object body)
     {
         if (IsOn)

@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 
 namespace GoQueue.Server.Security;
 
-/// <summary>Callers that did not get in, and what they were not allowed.</summary>
+/// <summary>Counts authentication failures and authorization denials.</summary>
 internal sealed class AccessMetrics
 {
     private readonly Counter<long> failures;

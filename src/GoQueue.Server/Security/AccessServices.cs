@@ -10,7 +10,7 @@ namespace GoQueue.Server.Security;
 
 internal static class AccessServices
 {
-    /// <summary>Who callers are and what they may do. The view of the metadata and the clock must be registered.</summary>
+    /// <summary>Registers authentication and authorization. Requires the metadata view and the clock to be registered.</summary>
     public static IServiceCollection AddAccess(this IServiceCollection services, AccessOptions options)
     {
         services.AddMetrics();

@@ -8,43 +8,49 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace GoQueue.Server.Security;
 
-/// <summary>Who sends a request: established once for a request, or for all with the same credential on one connection.</summary>
+/// <summary>
+/// The identity that sends a request. Established once per request, or once for all requests with the same credential on a connection.
+/// </summary>
 internal sealed record Caller
 {
-    /// <summary>What a client may call itself, for operators and limits; nothing is allowed because of it.</summary>
+    /// <summary>The header with the self-reported client ID. It is used for display and quotas, never for authorization.</summary>
     public const string ClientIdHeader = "goqueue-client-id";
 
     private const int MaxClientId = 100;
 
-    /// <summary>Empty when nobody is asked who they are.</summary>
+    /// <summary>The user name; empty when authentication is off.</summary>
     public required string User { get; init; }
 
-    /// <summary>That the credential gives.</summary>
+    /// <summary>The roles that the credential grants.</summary>
     public IReadOnlyList<string> Roles { get; init; } = [];
 
     public string Tenant { get; init; } = TenantName.Default;
 
-    /// <summary>Between the names that this caller writes and those of the cluster.</summary>
+    /// <summary>Translates between this caller's tenant-local names and internal names.</summary>
     public TenantNames Names => field ??= TenantNames.Of(Tenant);
 
     public CredentialKind Credential { get; init; }
 
-    /// <summary>Of the other end of the connection; null where there is none, as in tests.</summary>
+    /// <summary>The remote address; null if there is none, as in tests.</summary>
     public IPAddress? Address { get; init; }
 
-    /// <summary>What the client calls itself; empty when it does not say.</summary>
+    /// <summary>The self-reported client ID; empty if absent.</summary>
     public string ClientId { get; init; } = string.Empty;
 
-    /// <summary>What others are told of who did something: its user, or its address while nobody is asked. Null when it has neither.</summary>
+    /// <summary>
+    /// The name to which actions are attributed: the user, or the address when authentication is off. Null if there is neither.
+    /// </summary>
     public string? Author => User.Length > 0 ? User : Address?.ToString();
 
-    /// <summary>For the quotas of what it makes.</summary>
+    /// <summary>The principal whose quotas are charged for resources that the caller creates.</summary>
     public Creator Creator => Creator.Of(User, ClientId.Length > 0 ? Names.Enter(ClientId) : string.Empty);
 
-    /// <summary>Of an API key that the cluster keeps: it may be revoked, or expire sooner, while the caller is connected. Null for other credentials.</summary>
+    /// <summary>
+    /// The ID of a cluster-stored API key, which can be revoked or expire early while the caller is connected. Null for other credentials.
+    /// </summary>
     public string? KeyId { get; init; }
 
-    /// <summary>Null for other credentials.</summary>
+    /// <summary>The verified JWT; null for other credentials.</summary>
     public VerifiedToken? Token { get; init; }
 
     /// <summary>When the client certificate of the connection expires, whichever credential is used; null without one.</summary>
@@ -53,7 +59,7 @@ internal sealed record Caller
     /// <summary>The cache of <see cref="CredentialCheck"/>.</summary>
     public CredentialStatus? Status { get; set; }
 
-    /// <summary>While authentication is off everybody is this one and may do everything.</summary>
+    /// <summary>Creates the anonymous caller, which has all permissions when authentication is off.</summary>
     public static Caller Anonymous(HttpContext http) => new()
     {
         User = string.Empty,
@@ -62,7 +68,7 @@ internal sealed record Caller
         CertificateExpires = CertificateExpiryOf(http),
     };
 
-    /// <summary>Whoever has shown to have this key.</summary>
+    /// <summary>Creates the caller that authenticated with the given key.</summary>
     public static Caller Of(AccessKey key, HttpContext http) => new()
     {
         User = key.User,
@@ -83,7 +89,7 @@ internal sealed record Caller
     public static IPAddress? AddressOf(HttpContext http) =>
         http.Connection.RemoteIpAddress is { IsIPv4MappedToIPv6: true } mapped ? mapped.MapToIPv4() : http.Connection.RemoteIpAddress;
 
-    /// <summary>Printable ASCII only, whatever was sent: it is shown in logs and lists.</summary>
+    /// <summary>Returns the client ID. Accepts only printable ASCII, because the ID appears in logs and listings.</summary>
     public static string ClientIdOf(HttpContext http)
     {
         string said = http.Request.Headers[ClientIdHeader] is { Count: > 0 } named ? named.ToString() : http.Request.Headers.UserAgent.ToString();
@@ -93,22 +99,22 @@ internal sealed record Caller
     public override string ToString() => User.Length == 0 ? "anonymous" : Tenant == TenantName.Default ? $"user {User}" : $"user {User} of tenant {Tenant}";
 }
 
-/// <summary>How a caller proved who it is.</summary>
+/// <summary>How a caller authenticated.</summary>
 internal enum CredentialKind
 {
-    /// <summary>Not at all: authentication is off.</summary>
+    /// <summary>Authentication is off.</summary>
     None,
     Key,
     Token,
     Certificate,
 
-    /// <summary>Nobody asked: a node of the cluster did it by itself.</summary>
+    /// <summary>A cluster node acted on its own, without a request.</summary>
     Node,
 }
 
 internal static class CallerExtensions
 {
-    /// <summary>Who sends this request.</summary>
+    /// <summary>Returns the caller of this request.</summary>
     public static Caller Caller(this HttpContext http)
     {
         if (http.Features.Get<Caller>() is { } known)

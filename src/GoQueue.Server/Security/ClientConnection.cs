@@ -7,7 +7,7 @@ using GoQueue.Server.Security.Authentication;
 
 namespace GoQueue.Server.Security;
 
-/// <summary>One open connection of a client. Requests find it among their features. Any thread.</summary>
+/// <summary>An open client connection, available to requests as a feature. Thread-safe.</summary>
 internal sealed class ClientConnection(ListenerKind listener, EndPoint? remote, DateTimeOffset since, Socket? socket)
 {
     private const int LongestClient = 200;
@@ -20,21 +20,21 @@ internal sealed class ClientConnection(ListenerKind listener, EndPoint? remote, 
 
     public EndPoint? Remote { get; } = remote;
 
-    /// <summary>Null for one that has none.</summary>
+    /// <summary>The remote IP address, or null if there is none.</summary>
     public IPAddress? Address { get; } = (remote as IPEndPoint)?.Address is { IsIPv4MappedToIPv6: true } mapped ? mapped.MapToIPv4() : (remote as IPEndPoint)?.Address;
 
     public DateTimeOffset Since => since;
 
-    /// <summary>How the client calls itself (user-agent), as its last request said; null before the first.</summary>
+    /// <summary>The user agent of the latest request; null before the first request.</summary>
     public string? Client { get; private set; }
 
-    /// <summary>Who it has shown to be; null without authentication.</summary>
+    /// <summary>The authenticated user; null without authentication.</summary>
     public string? User { get; private set; }
 
     /// <summary>The tenant of <see cref="User"/>.</summary>
     public string Tenant { get; private set; } = TenantName.Default;
 
-    /// <summary>What it has proved last, so that the same credential is not checked for each request.</summary>
+    /// <summary>The last successful authentication, cached to avoid verifying the same credential on every request.</summary>
     public KnownCaller? Known
     {
         get => known;
@@ -42,20 +42,20 @@ internal sealed class ClientConnection(ListenerKind listener, EndPoint? remote, 
         {
             known = value;
             Tenant = value?.Caller.Tenant ?? Tenant;
-            User = value?.Caller.User is { Length: > 0 } user ? user : User; // seen while its first request goes on, which may be a stream without end
+            User = value?.Caller.User is { Length: > 0 } user ? user : User; // Set now, because the first request may be an endless stream.
         }
     }
 
-    /// <summary>Whose quotas it counts for; nobody's before its first request, and while there are no quotas.</summary>
+    /// <summary>The quota subjects charged for this connection. Empty before the first request, or if there are no quotas.</summary>
     public IReadOnlyList<QuotaSubject> Holders { get; set; } = [];
 
-    /// <summary>Requests and streams under way.</summary>
+    /// <summary>The number of in-flight requests and streams.</summary>
     public int Requests => Volatile.Read(ref requests);
 
-    /// <summary>Those of them that wait for messages of a partition.</summary>
+    /// <summary>The number of in-flight requests that are partition subscriptions.</summary>
     public int Subscriptions => Volatile.Read(ref subscriptions);
 
-    /// <summary>Null where the system does not tell, and once it is closed.</summary>
+    /// <summary>The byte counters; null if the OS does not provide them or the connection is closed.</summary>
     public TrafficFigures? Traffic => socket is null ? null : TrafficFigures.Of(socket);
 
     public void RequestBegan(HttpContext request)
@@ -72,7 +72,7 @@ internal sealed class ClientConnection(ListenerKind listener, EndPoint? remote, 
         Interlocked.Decrement(ref requests);
     }
 
-    /// <summary>Who sends a request; null while nobody is asked.</summary>
+    /// <summary>Returns the user of a request; null when authentication is off.</summary>
     public static string? UserOf(HttpContext request) => request.Features.Get<Caller>() is { User.Length: > 0 } caller ? caller.User : null;
 
     public void SubscriptionBegan() => Interlocked.Increment(ref subscriptions);

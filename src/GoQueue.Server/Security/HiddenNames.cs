@@ -6,7 +6,9 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Security;
 
-/// <summary>Takes out of answers, of REST and gRPC alike, what their caller may not know of, and calls the rest as the caller does.</summary>
+/// <summary>
+/// Removes resources the caller may not see from a REST or gRPC response, and strips the tenant prefix from the remaining names.
+/// </summary>
 internal static class HiddenNames
 {
     public static IMessage Remove(AccessGate gate, HttpContext http, IMessage answer)

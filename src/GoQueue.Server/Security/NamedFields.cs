@@ -7,7 +7,8 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Security;
 
 /// <summary>
-/// Where messages of the protocol and bodies of REST have names of topics, groups, transactional ids and subjects: their properties are called so everywhere. Only a topic itself calls its own <c>name</c>.
+/// Finds topic, group, transactional ID and subject names in protobuf messages and REST bodies by their conventional property names. Only
+/// the topic types themselves use <c>name</c>.
 /// </summary>
 internal static class NamedFields
 {
@@ -23,7 +24,7 @@ internal static class NamedFields
 
     public static bool IsName(string property) => Names.Contains(property);
 
-    /// <summary>Changes every name that is there. Lists of messages without any are not looked at.</summary>
+    /// <summary>Translates every resource name in a value. Skips lists whose item type contains no names.</summary>
     public static void Translate(object? value, Func<string, string> translate)
     {
         if (value is null)
@@ -89,7 +90,7 @@ internal static class NamedFields
             Array.FindAll(all, static property => HasNames(property.PropertyType, [])));
     }
 
-    /// <summary>Whether something in there has a name.</summary>
+    /// <summary>Returns whether the type contains a resource name at any depth.</summary>
     private static bool HasNames(Type type, HashSet<Type> seen)
     {
         type = ItemOf(type) ?? type;
@@ -106,6 +107,6 @@ internal static class NamedFields
 
     private static Type? ItemOf(Type type) => type != typeof(string) && type.IsAssignableTo(typeof(IEnumerable)) && type.IsGenericType ? type.GetGenericArguments()[0] : null;
 
-    /// <param name="Others">Hold messages that have names.</param>
+    /// <param name="Others">Properties whose nested messages contain names.</param>
     private sealed record Fields(PropertyInfo[] Texts, PropertyInfo[] Lists, PropertyInfo[] Others);
 }

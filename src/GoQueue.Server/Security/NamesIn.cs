@@ -4,12 +4,12 @@ using System.Reflection;
 
 namespace GoQueue.Server.Security;
 
-/// <summary>Finds the names of resources in a request body, be it of JSON or a message of the protocol: both have the properties that the path names.</summary>
+/// <summary>Extracts resource names from a JSON or protobuf request body by property path.</summary>
 internal static class NamesIn
 {
     private static readonly ConcurrentDictionary<(Type, string), PropertyInfo?> Properties = new();
 
-    /// <param name="path">Names of properties as JSON writes them, separated by dots.</param>
+    /// <param name="path">JSON property names, separated by dots.</param>
     public static IEnumerable<string> Find(object? body, string path) => body switch
     {
         null => [],
@@ -18,7 +18,7 @@ internal static class NamesIn
         _ => Step(body, path),
     };
 
-    /// <summary>Whether bodies of the type have such a property: asked by the test of the declarations.</summary>
+    /// <summary>Returns whether the type has the property path. Used by the test of permission declarations.</summary>
     public static bool Has(Type type, string path)
     {
         type = type.IsGenericType ? type.GetGenericArguments()[^1] : type;

@@ -3,13 +3,15 @@ using GoQueue.Metadata.Access;
 namespace GoQueue.Server.Security;
 
 /// <summary>
-/// What a caller needs for a REST route or a gRPC method; several stand for all of them. An endpoint without any declaration is for admins only, and a test names it. A public one has
+/// Declares a permission that a REST route or gRPC method requires. If there are several, all are required. An endpoint without a
+/// declaration is admin-only, and a test reports it. Public endpoints use
 /// <see cref="Microsoft.AspNetCore.Authorization.AllowAnonymousAttribute"/>.
 /// </summary>
-/// <param name="resource">Of which kind.</param>
+/// <param name="resource">The resource type.</param>
 /// <param name="names">
-/// Where they are: a value of the route, else a property of the JSON body or the message, which may be absent or many, such as <c>offsets.topic</c>. Null: as the kind is called
-/// (<c>topic</c>, <c>group</c>, <c>transactionalId</c>, <c>subject</c>). <see cref="Handler"/>: the endpoint asks the <see cref="AccessGate"/> itself, as one does that parses by hand.
+/// The source of the resource names: a route value, or else a body property path with zero or more values, such as <c>offsets.topic</c>.
+/// Null uses the type's default (<c>topic</c>, <c>group</c>, <c>transactionalId</c>, <c>subject</c>). <see cref="Handler"/> means that the
+/// endpoint calls <see cref="AccessGate"/> itself, as hand-written parsers do.
 /// </param>
 [AttributeUsage(AttributeTargets.Method, AllowMultiple = true)]
 internal sealed class NeedsAttribute(AccessActions action, ResourceKind resource, string? names = null) : Attribute
@@ -30,16 +32,16 @@ internal sealed class NeedsAttribute(AccessActions action, ResourceKind resource
     };
 }
 
-/// <summary>For the role admin only.</summary>
+/// <summary>Requires the admin role.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class NeedsAdminAttribute : Attribute;
 
-/// <summary>Any caller who is known may ask, and the answer has only what this caller may see: the endpoint leaves out the rest by <see cref="AccessGate.Shows"/>.</summary>
+/// <summary>Allows any authenticated caller. The endpoint must filter its response with <see cref="AccessGate.Shows"/>.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class NeedsNoRightAttribute : Attribute;
 
-/// <summary>Stands in the audit log though it takes no right to administrate.</summary>
-/// <param name="isFrequent">Programs may do it many times a second: what is alike becomes one line.</param>
+/// <summary>Audits an endpoint even though it requires no administrative permission.</summary>
+/// <param name="isFrequent">The endpoint may be called many times per second, so identical entries are merged.</param>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class AuditedAttribute(bool isFrequent = false) : Attribute
 {

@@ -3,8 +3,8 @@ using GoQueue.Core;
 namespace GoQueue.Storage.Cache;
 
 /// <summary>
-/// The newest batches of a log, contiguous up to its end, shared with whoever sends them. Bounded in bytes: the oldest leave when newer ones
-/// come, or when the node needs the memory. The lock is held per append and per read, never per message.
+/// Caches the newest batches of a log, contiguous up to its end, and shares them with readers by reference. Evicts the oldest batches when
+/// it exceeds its size limit or the node needs the memory. The lock is taken per append and per read, never per message.
 /// </summary>
 internal sealed class TailCache : IYieldingCache
 {
@@ -21,10 +21,10 @@ internal sealed class TailCache : IYieldingCache
     private int count;
     private long bytes;
     private long maxBytes;
-    private bool hasGrown; // since the last time that it yielded
+    private bool hasGrown; // Since the last call to Yield.
 
-    /// <param name="maxBytes">Of batches, with the room that their buffers have beyond them.</param>
-    /// <param name="memory">Of the node; it counts whole buffers.</param>
+    /// <param name="maxBytes">The size limit, including the unused capacity of the batch buffers.</param>
+    /// <param name="memory">The node's memory budget, which counts whole buffers.</param>
     public TailCache(long maxBytes, MemoryBudget memory)
     {
         this.maxBytes = maxBytes;
@@ -32,7 +32,7 @@ internal sealed class TailCache : IYieldingCache
         place = new LinkedListNode<IYieldingCache>(this);
     }
 
-    /// <summary>First offset that is held; none when empty.</summary>
+    /// <summary>The first cached offset; None if the cache is empty.</summary>
     public Offset Start
     {
         get
@@ -57,7 +57,7 @@ internal sealed class TailCache : IYieldingCache
             Invariant.Check(count == 0 || At(count - 1).Next <= baseOffset, "the tail cache grows at its end");
             while (count > 0 && At(count - 1).Next < baseOffset)
             {
-                DropLast(); // behind a gap, as after a write that failed half-way, the cache starts anew
+                DropLast(); // After a gap, as from a partly failed write, the cache restarts empty.
             }
 
             if (count == ring.Length)
@@ -81,7 +81,10 @@ internal sealed class TailCache : IYieldingCache
         memory.Balance();
     }
 
-    /// <summary>Whole batches from the one that holds <paramref name="from"/>, each with a reference for the caller; null when not held.</summary>
+    /// <summary>
+    /// Returns whole batches starting with the one that contains <paramref name="from"/>, each with a reference for the caller. Returns
+    /// null on a cache miss.
+    /// </summary>
     public BufferSlice[]? TryRead(Offset from, Offset upTo, int maxReadBytes, out Offset next)
     {
         next = from;
@@ -125,7 +128,7 @@ internal sealed class TailCache : IYieldingCache
         }
     }
 
-    /// <summary>Drops batches that end at or before <paramref name="end"/>: the log holds them in another form now.</summary>
+    /// <summary>Drops batches that end at or before <paramref name="end"/>, because the log's version of them has changed.</summary>
     public void DropBelow(Offset end)
     {
         lock (gate)
@@ -137,7 +140,7 @@ internal sealed class TailCache : IYieldingCache
         }
     }
 
-    /// <summary>Changes the bound.</summary>
+    /// <summary>Changes the size limit.</summary>
     public void Resize(long newMaxBytes)
     {
         lock (gate)
@@ -173,7 +176,7 @@ internal sealed class TailCache : IYieldingCache
 
     private void DropLast() => Drop((head + count - 1) & (ring.Length - 1));
 
-    /// <param name="slot">At one end of what is held.</param>
+    /// <param name="slot">The slot of the first or last cached batch.</param>
     private void Drop(int slot)
     {
         SharedBuffer batch = ring[slot].Batch;
@@ -184,12 +187,12 @@ internal sealed class TailCache : IYieldingCache
         if (--count == 0)
         {
             memory.Leave(place);
-            ring = []; // a partition that nobody uses holds nothing
+            ring = []; // An idle partition holds no memory.
             head = 0;
         }
     }
 
-    /// <summary>A buffer has up to twice the room that its batch needs.</summary>
+    /// <summary>Counts the buffer's capacity, which can be up to twice the batch size.</summary>
     private static long SizeOf(SharedBuffer batch) => EntryOverhead + batch.Capacity;
 
     private void Grow()

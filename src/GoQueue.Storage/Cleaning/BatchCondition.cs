@@ -2,5 +2,5 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Storage;
 
-/// <summary>What somebody above the log knows of a batch by its header.</summary>
+/// <summary>A predicate on a batch header, supplied by a layer above the log.</summary>
 public delegate bool BatchCondition(in RecordBatchHeader batch);

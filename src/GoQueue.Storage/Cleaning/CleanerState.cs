@@ -9,9 +9,9 @@ namespace GoQueue.Storage.Cleaning;
 internal readonly record struct CleaningPass(Offset UpTo, UnixMillis At);
 
 /// <summary>
-/// What compaction remembers. <paramref name="GapsBelow"/> is made durable before the first segment is swapped: below it batches may have gaps
-/// between them. <paramref name="Passes"/> says how far each completed pass came, and when: a tombstone may go a delay after the first
-/// pass that covered it, because only a completed pass has removed every older value of its key.
+/// The persistent state of compaction. Batches below <paramref name="GapsBelow"/> may have offset gaps; this value is durable before the
+/// first segment swap. <paramref name="Passes"/> records the end offset and time of each completed pass. A tombstone's retention starts
+/// with the first pass that covered it, because only a completed pass has removed all older values of its key.
 /// </summary>
 internal sealed record CleanerState(Offset GapsBelow, bool HasTombstones, IReadOnlyList<CleaningPass> Passes)
 {
@@ -23,13 +23,15 @@ internal sealed record CleanerState(Offset GapsBelow, bool HasTombstones, IReadO
 
     public static readonly CleanerState Empty = new(Offset.Zero, HasTombstones: false, []);
 
-    /// <summary>Everything below it was compacted at least once.</summary>
+    /// <summary>The offset below which the log has been compacted at least once.</summary>
     public Offset CleanedUpTo => Passes is [.., CleaningPass last] ? last.UpTo : Offset.Zero;
 
     public static CleanerState Load(LogFolder directory) =>
         FramedFile.TryRead(directory, FileName, FileKind.CleanerState) is byte[] payload ? Parse(payload) ?? Empty : Empty;
 
-    /// <summary>Gaps that a leader's compaction brought in meanwhile stay noted.</summary>
+    /// <summary>
+    /// Saves the state. Preserves a higher gap offset that replication from a compacted leader has stored in the meantime.
+    /// </summary>
     public void Store(LogFolder directory)
     {
         Offset gapsBelow = Offset.Max(GapsBelow, Load(directory).GapsBelow);
@@ -46,7 +48,9 @@ internal sealed record CleanerState(Offset GapsBelow, bool HasTombstones, IReadO
         FramedFile.Replace(directory, FileName, FileKind.CleanerState, payload);
     }
 
-    /// <summary>The state after a completed pass; passes whose delay is over are merged into the newest of them.</summary>
+    /// <summary>
+    /// Returns the state after a completed pass. Passes whose tombstone retention has elapsed are merged into the newest of them.
+    /// </summary>
     public CleanerState WithPass(Offset upTo, UnixMillis at, bool hasTombstones, long tombstoneMillis)
     {
         List<CleaningPass> passes = [.. Passes];
@@ -62,16 +66,16 @@ internal sealed record CleanerState(Offset GapsBelow, bool HasTombstones, IReadO
 
         while (passes.Count > MaxPasses)
         {
-            passes.RemoveAt(1); // its tombstones wait for the next pass instead: later, never too early
+            passes.RemoveAt(1); // Its tombstones then count from the next pass, so they are removed later, never too early.
         }
 
         return this with { HasTombstones = hasTombstones, Passes = passes };
     }
 
-    /// <summary>After a truncation: what is appended from <paramref name="end"/> on has not been compacted.</summary>
+    /// <summary>Returns the state after a truncation, in which offsets from <paramref name="end"/> on count as not compacted.</summary>
     public CleanerState TruncateTo(Offset end) => this with { Passes = [.. Passes.Where(pass => pass.UpTo <= end)] };
 
-    /// <summary>Tombstones below it may go.</summary>
+    /// <summary>Returns the offset below which tombstones may be removed.</summary>
     public Offset TombstonesGoBelow(UnixMillis now, long tombstoneMillis)
     {
         Offset below = Offset.Zero;
@@ -83,7 +87,7 @@ internal sealed record CleanerState(Offset GapsBelow, bool HasTombstones, IReadO
         return below;
     }
 
-    /// <summary>Null when the entries do not grow.</summary>
+    /// <summary>Parses the state. Returns null if it is malformed or its offsets do not increase.</summary>
     internal static CleanerState? Parse(ReadOnlySpan<byte> payload)
     {
         if (payload.Length < FixedSize || (payload.Length - FixedSize) % EntrySize != 0 || payload[8] > 1)

@@ -7,9 +7,12 @@ using GoQueue.Storage.Segments;
 namespace GoQueue.Storage.Cleaning;
 
 /// <summary>
-/// Replaces a run of segments by one compacted file as one recoverable step. Order: the compacted file flushed and its name synced; the intent; then
-/// indexes deleted, the file renamed over the first segment, the others deleted, directory synced; the intent removed. While the intent
-/// stands, opening repeats what is between, so nothing else may be written under the name of a compacted file.
+/// Replaces consecutive segments with one compacted file, in a crash-safe sequence:
+/// 1. Flush the compacted file and sync the directory.
+/// 2. Write the intent file.
+/// 3. Delete the indexes, rename the file over the first segment, delete the other segments and sync the directory.
+/// 4. Remove the intent file.
+/// While the intent file exists, recovery redoes step 3, so nothing else may be written under the compacted file's name.
 /// </summary>
 internal static class CleanerSwap
 {
@@ -29,7 +32,7 @@ internal static class CleanerSwap
         FramedFile.Replace(directory, FileName, FileKind.CleanerSwap, payload);
     }
 
-    /// <summary>Every step may have been done already. Durable when it returns; the intent still stands.</summary>
+    /// <summary>Durably replaces the source segments. Idempotent. Leaves the intent file in place.</summary>
     public static void MoveFiles(LogFolder directory, IReadOnlyList<Offset> sources)
     {
         foreach (Offset source in sources)
@@ -45,7 +48,7 @@ internal static class CleanerSwap
 
         foreach (Offset source in sources.Skip(1))
         {
-            directory.Delete(SegmentName.Of(source, SegmentName.Log)); // the intent is the tombstone
+            directory.Delete(SegmentName.Of(source, SegmentName.Log)); // The intent file already records this deletion.
         }
 
         directory.Sync();
@@ -57,7 +60,9 @@ internal static class CleanerSwap
         directory.Sync();
     }
 
-    /// <summary>At start, before segments are listed: finishes a swap, and removes compacted files that were never decided on.</summary>
+    /// <summary>
+    /// Finishes an interrupted swap and removes compacted files that have no intent. Runs at startup, before segments are listed.
+    /// </summary>
     public static void FinishInterrupted(LogFolder directory)
     {
         if (FramedFile.TryRead(directory, FileName, FileKind.CleanerSwap) is byte[] payload && Parse(payload) is IReadOnlyList<Offset> sources)

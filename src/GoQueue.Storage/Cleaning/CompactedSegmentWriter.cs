@@ -36,7 +36,7 @@ internal sealed class CompactedSegmentWriter : IDisposable
             Segment.NewIndex(directory, baseOffset, isTime: true));
     }
 
-    /// <summary>The segments it replaces.</summary>
+    /// <summary>The segments that the output replaces.</summary>
     public List<Segment> Sources { get; } = [];
 
     public Offset BaseOffset => output.BaseOffset;
@@ -62,7 +62,9 @@ internal sealed class CompactedSegmentWriter : IDisposable
         buffered += batch.Length;
     }
 
-    /// <summary>Flushed and named durably; from here on only the swap is missing. The caller owns the segment, unless <see cref="TakeBack"/> is called.</summary>
+    /// <summary>
+    /// Flushes the file and syncs the directory, ready for the swap. The caller owns the segment unless it calls <see cref="TakeBack"/>.
+    /// </summary>
     public Segment Finish()
     {
         Drain();
@@ -78,7 +80,7 @@ internal sealed class CompactedSegmentWriter : IDisposable
         return output;
     }
 
-    /// <summary>The swap was not decided: no intent stands. The file goes with the writer.</summary>
+    /// <summary>Reclaims the segment if the swap failed before its intent was written. Disposal then deletes the file.</summary>
     public void TakeBack() => isHandedOver = false;
 
     public void Dispose()

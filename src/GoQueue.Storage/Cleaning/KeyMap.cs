@@ -5,8 +5,8 @@ using GoQueue.Core;
 namespace GoQueue.Storage.Cleaning;
 
 /// <summary>
-/// The last offset of each key, by 16 bytes of the key's SHA-256: no client can make two keys meet, and memory does not depend on key length.
-/// Open addressing, 24 bytes a slot, at most three quarters full; grows up to the bound.
+/// Maps each key to its latest offset. Keys are stored as 16 bytes of their SHA-256, so clients cannot force collisions and memory use is
+/// independent of key length. Uses open addressing with 24-byte slots and a load factor of at most 3/4, and grows up to the key limit.
 /// </summary>
 internal sealed class KeyMap(int maxKeys)
 {
@@ -18,7 +18,7 @@ internal sealed class KeyMap(int maxKeys)
 
     public bool IsFull => Count >= maxKeys;
 
-    /// <summary>Notes a later offset of a key.</summary>
+    /// <summary>Records a later offset for a key.</summary>
     public void Put(ReadOnlySpan<byte> key, Offset offset)
     {
         if ((Count + 1) * 4L > slots.Length * 3L)
@@ -38,7 +38,7 @@ internal sealed class KeyMap(int maxKeys)
         slot.OffsetPlusOne = offset.Value + 1;
     }
 
-    /// <summary>The last offset noted; none for an unknown key.</summary>
+    /// <summary>Returns the key's latest offset; None for an unknown key.</summary>
     public Offset Get(ReadOnlySpan<byte> key)
     {
         (ulong high, ulong low) = Hash(key);

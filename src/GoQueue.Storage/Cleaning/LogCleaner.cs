@@ -6,16 +6,16 @@ using GoQueue.Storage.Segments;
 
 namespace GoQueue.Storage;
 
-/// <summary>Where a <see cref="LogCleaner"/> stands after a call.</summary>
+/// <summary>The status of a <see cref="LogCleaner"/> after a call.</summary>
 public enum CleanerStatus
 {
     /// <summary>There is not enough to compact.</summary>
     Idle = 0,
 
-    /// <summary>A pass is under way: call <see cref="LogCleaner.Work"/> again.</summary>
+    /// <summary>A pass is in progress: call <see cref="LogCleaner.Work"/> again.</summary>
     Working = 1,
 
-    /// <summary>The writer must call <see cref="LogCleaner.Swap"/> before the work goes on.</summary>
+    /// <summary>The writer must call <see cref="LogCleaner.Swap"/> before the pass can continue.</summary>
     ReadyToSwap = 2,
 
     /// <summary>A batch could not be read; see <see cref="LogCleaner.Problem"/>. Nothing is compacted until the log is opened again.</summary>
@@ -23,27 +23,33 @@ public enum CleanerStatus
 }
 
 /// <summary>
-/// Compacts the sealed segments of a log, copy on compact: reads them, writes the surviving records into new files, and swaps these in. Offsets stay,
-/// the active segment is never touched, readers go on with the files they have. A pass notes the last offset of every key in the dirty
-/// part, as far as the key map reaches, then copies everything below it.
+/// Compacts a log's sealed segments by copying the surviving records to new files and swapping them in. Offsets are preserved, the active
+/// segment is never modified, and readers continue with their open files. A pass maps each key in the dirty part to its latest offset,
+/// until the key map is full, and then copies everything up to that point.
 /// </summary>
 /// <remarks>
-/// <see cref="TryBegin"/> and <see cref="Work"/> run on one thread at a time beside the log's writer; <see cref="Swap"/> is the writer's. When
-/// retention or truncation took a segment meanwhile, its group is given up. Records without a key are kept.
-/// Nothing is begun and nothing goes on once the log has failed: the next opening may have to finish a swap, and must find the compacted file that was decided on.
+/// <see cref="TryBegin"/> and <see cref="Work"/> run on one thread at a time, concurrently with the log's writer. Only the writer calls
+/// <see cref="Swap"/>. If retention or truncation removes a segment during a pass, its group is abandoned. Records without a key are kept.
+/// All work stops once the log has failed, because recovery may have to finish a swap and must find the compacted file that the intent
+/// refers to.
 /// </remarks>
 public sealed class LogCleaner(PartitionLog log, LogCleanerOptions options) : IDisposable
 {
     private Pass? pass;
     private bool hasMore;
 
-    /// <summary>Why it is blocked.</summary>
+    /// <summary>The error that blocks compaction.</summary>
     public Error? Problem { get; private set; }
 
-    /// <summary>Begins a pass when the dirty share, or tombstones whose delay is over, are worth it. Idle, too, when the log has failed.</summary>
+    /// <summary>
+    /// Starts a pass if the dirty ratio or expired tombstones justify it. Returns <c>Idle</c> otherwise, or if the log has failed.
+    /// </summary>
     /// <param name="notBeyond">Records from here on are not compacted (high watermark, last stable offset).</param>
     /// <param name="now">Wall-clock time.</param>
-    /// <param name="isAborted">Whether a batch before <paramref name="notBeyond"/> belongs to an aborted transaction: its records go, and an older one of the same key stays. Null: none does.</param>
+    /// <param name="isAborted">
+    /// Returns true if a batch before <paramref name="notBeyond"/> belongs to an aborted transaction. Its records are removed and do not
+    /// supersede older values. Null if there are no such batches.
+    /// </param>
     public CleanerStatus TryBegin(Offset notBeyond, UnixMillis now, BatchCondition? isAborted = null)
     {
         if (Problem is not null)
@@ -79,9 +85,11 @@ public sealed class LogCleaner(PartitionLog log, LogCleanerOptions options) : ID
         return CleanerStatus.Working;
     }
 
-    /// <summary>Goes on until about <paramref name="budgetBytes"/> are read, or a swap is due, or the pass is done.</summary>
-    /// <exception cref="DiskFullException">The pass is given up; the log is as it was.</exception>
-    /// <exception cref="IOException">Reading or writing failed; the pass is given up.</exception>
+    /// <summary>
+    /// Continues the pass until about <paramref name="budgetBytes"/> have been read, a swap is due, or the pass is complete.
+    /// </summary>
+    /// <exception cref="DiskFullException">The pass is abandoned and the log is unchanged.</exception>
+    /// <exception cref="IOException">Reading or writing failed. The pass is abandoned.</exception>
     public CleanerStatus Work(long budgetBytes)
     {
         if (Problem is not null)
@@ -117,8 +125,8 @@ public sealed class LogCleaner(PartitionLog log, LogCleanerOptions options) : ID
         }
     }
 
-    /// <summary>Writer only: puts the compacted file in the place of its sources, or notes the completed pass.</summary>
-    /// <exception cref="DiskFullException">The pass is given up; the log is as it was.</exception>
+    /// <summary>Replaces the source segments with the compacted file, or records the completed pass. Writer only.</summary>
+    /// <exception cref="DiskFullException">The pass is abandoned and the log is unchanged.</exception>
     /// <exception cref="IOException">The disk failed; the log has failed.</exception>
     public void Swap()
     {
@@ -133,7 +141,7 @@ public sealed class LogCleaner(PartitionLog log, LogCleanerOptions options) : ID
             hasMore = pass.HasMore;
             if (!isGoingOn)
             {
-                GiveUp(); // done, or a source was retired meanwhile
+                GiveUp(); // The pass is complete, or a source segment has been removed.
             }
         }
         catch (IOException)

@@ -3,15 +3,15 @@ namespace GoQueue.Storage;
 /// <summary>How a log is compacted.</summary>
 public sealed record LogCleanerOptions
 {
-    /// <summary>Share of bytes not yet compacted, among the sealed ones, from which a pass begins. Default 0.5, as Kafka's.</summary>
+    /// <summary>The fraction of sealed bytes that must be uncompacted before a pass starts. Default 0.5, as in Kafka.</summary>
     public double MinDirtyRatio { get; init; } = 0.5;
 
-    /// <summary>Milliseconds that a tombstone stays after the first pass that covered it. Default 24 hours, as Kafka's.</summary>
+    /// <summary>How long a tombstone is kept after the first pass that covered it, in ms. Default 24 hours, as in Kafka.</summary>
     public long TombstoneMillis { get; init; } = 24L * 60 * 60 * 1000;
 
     /// <summary>
-    /// Milliseconds since the newest batch of a segment came in that the last batches of producers stay in it when all their records are gone. Default 7 days, well beyond the expiry
-    /// of idle producers.
+    /// How long a producer's last batch is kept once compaction has emptied it, in ms from the segment's last append. Default 7 days, well
+    /// beyond the expiry of idle producers.
     /// </summary>
     public long EmptyBatchMillis { get; init; } = 7L * 24 * 60 * 60 * 1000;
 

@@ -5,8 +5,8 @@ using GoQueue.Storage.Segments;
 namespace GoQueue.Storage.Cleaning;
 
 /// <summary>
-/// One pass of compaction: first every batch header (for the last batch of each producer) and the keys of the dirty part, then the copying,
-/// group of segments by group.
+/// One compaction pass. It first scans every batch header, to find each producer's last batch, and the keys of the dirty part. It then
+/// copies the segments group by group.
 /// </summary>
 internal sealed class Pass : IDisposable
 {
@@ -23,11 +23,11 @@ internal sealed class Pass : IDisposable
     private CompactedSegmentWriter? writer;
     private BatchScanner? scanner;
     private Offset mappedUpTo;
-    private Offset stateRecordsGoBelow = Offset.Zero; // a snapshot in the log says what they said
+    private Offset stateRecordsGoBelow = Offset.Zero; // A snapshot in the log supersedes these state records.
     private bool isMapFull;
     private readonly int seenTruncations;
     private long scanLimit;
-    private bool isProducerGone; // of all batches in the segment that is being copied
+    private bool isProducerGone; // Applies to all batches in the segment being copied.
     private int index;
 
     public Pass(PartitionLog log, LogCleanerOptions options, CleanerState state, Segment[] segments, UnixMillis now, BatchCondition isAborted)
@@ -44,10 +44,10 @@ internal sealed class Pass : IDisposable
         mappedUpTo = segments[^1].End;
     }
 
-    /// <summary>The writer's turn: a compacted file waits for its swap, or the pass is complete.</summary>
+    /// <summary>True if the pass is waiting for the writer to swap a compacted file or record completion.</summary>
     public bool IsWaiting { get; private set; }
 
-    /// <summary>After completion: the key map was full before everything was mapped.</summary>
+    /// <summary>After completion, true if the key map filled up before the whole dirty part was mapped.</summary>
     public bool HasMore { get; private set; }
 
     public Error? Problem { get; private set; }
@@ -76,14 +76,14 @@ internal sealed class Pass : IDisposable
         return IsWaiting ? CleanerStatus.ReadyToSwap : CleanerStatus.Working;
     }
 
-    /// <summary>The writer's part. False when the pass is over.</summary>
-    /// <exception cref="Directories.DiskFullException">The log is as it was.</exception>
+    /// <summary>Performs the swap or completion on the writer. Returns false when the pass is over.</summary>
+    /// <exception cref="Directories.DiskFullException">The log is unchanged.</exception>
     public bool TrySwap()
     {
         IsWaiting = false;
         if (log.Truncations != seenTruncations)
         {
-            return false; // what was copied may have been cut
+            return false; // The copied data may have been truncated.
         }
 
         if (writer is null)
@@ -92,8 +92,8 @@ internal sealed class Pass : IDisposable
             return false;
         }
 
-        // A record is left out because a later one of its key is committed. That must be known after a restart too: a log that takes less for committed
-        // would show, up to there, neither of the two.
+        // A record is dropped because a later one with its key is committed, so persist the committed end first. Otherwise, after a restart
+        // with a lower committed end, readers would see neither record.
         log.RequireCommitted(mappedUpTo);
         NoteGaps();
         if (!log.TrySwap(writer))
@@ -113,7 +113,7 @@ internal sealed class Pass : IDisposable
         writer?.Dispose();
     }
 
-    /// <summary>Walks all batches, the active segment's too, because the last batch of a producer may be there.</summary>
+    /// <summary>Scans all batches, including the active segment, which may contain a producer's last batch.</summary>
     private bool Map(ref long budget)
     {
         if (index == mapped.Length)
@@ -241,7 +241,7 @@ internal sealed class Pass : IDisposable
         return true;
     }
 
-    /// <summary>A single segment that lost nothing needs no swap.</summary>
+    /// <summary>Ends a group of segments. A single unchanged segment needs no swap.</summary>
     private void EndGroup()
     {
         if (writer is { Sources: [Segment only] } && writer.Size == only.Size)
@@ -253,7 +253,7 @@ internal sealed class Pass : IDisposable
         IsWaiting = writer is not null;
     }
 
-    /// <summary>Durable before the first swap: from now on there may be gaps below the mapped offset.</summary>
+    /// <summary>Durably records, before the first swap, that there may be gaps below the mapped offset.</summary>
     private void NoteGaps()
     {
         if (state.GapsBelow < mappedUpTo)
@@ -264,7 +264,7 @@ internal sealed class Pass : IDisposable
         }
     }
 
-    /// <summary>Small compacted segments are merged, up to the size and offset range of one.</summary>
+    /// <summary>Returns true if the segment can be merged into the current output within one segment's size and offset range.</summary>
     private bool FitsGroup(Segment segment) =>
         writer!.Size + segment.Size <= log.SegmentBytes && segment.End - writer.BaseOffset <= int.MaxValue;
 
@@ -277,7 +277,7 @@ internal sealed class Pass : IDisposable
 
         if (!segment.TryAcquire())
         {
-            return false; // retired meanwhile: give the pass up
+            return false; // The segment has been removed; abandon the pass.
         }
 
         scanLimit = segment.Size;
@@ -291,7 +291,7 @@ internal sealed class Pass : IDisposable
         {
             if (log.Truncations != seenTruncations)
             {
-                return false; // cut under the scan, not damaged
+                return false; // Truncated during the scan, not corrupt.
             }
 
             Problem = new Error(ErrorCode.CorruptLog,

@@ -4,11 +4,15 @@ using GoQueue.Core.Records;
 namespace GoQueue.Storage.Cleaning;
 
 /// <summary>
-/// Decides what of a batch survives a pass (docs/rules.md X2): the last record of each key, records without a key (there is nothing to compact them
-/// by, and dropping them would lose data silently), state records that no snapshot in the log stands for, and tombstones until their delay is over. A value that expired so long ago
-/// counts as a tombstone, as readers see it. An empty batch survives as
-/// the last one of a live producer, so that its sequence does (I5), and as the first one of a leader epoch, so that a replica that is built from this log knows
-/// where the epoch began (E1): else it would take what only a deposed leader has there for its own. Records of aborted transactions go. One with delivered messages survives as a state record does: it takes them off the schedule (DL3).
+/// Decides which parts of a batch survive compaction (docs/rules.md X2). Records of aborted transactions are removed. These are kept:
+/// - The latest record of each key.
+/// - Records without a key, because dropping them would silently lose data.
+/// - State records that no snapshot in the log supersedes. Batches of delivered delayed messages are kept on the same terms, because they
+///   remove those messages from the schedule (DL3).
+/// - Tombstones, until their retention elapses. A value that expired that long ago counts as a tombstone, which is how readers see it.
+/// - A live producer's last batch, even if empty, to preserve its sequence number (I5).
+/// - A leader epoch's first batch, even if empty, so that a replica built from this log knows where the epoch began (E1). Otherwise that
+///   replica could mistake a deposed leader's records there for its own.
 /// </summary>
 internal sealed class RecordRetention(
     KeyMap keys, IReadOnlyDictionary<ProducerId, Offset> lastBatches, IEnumerable<EpochStart> epochs, Offset mappedUpTo, Offset tombstonesGoBelow, UnixMillis expiredBefore, Offset stateRecordsGoBelow, BatchCondition isAborted) : IDisposable
@@ -19,8 +23,8 @@ internal sealed class RecordRetention(
     /// <summary>True when a tombstone was kept, which a later pass will drop.</summary>
     public bool HasKeptTombstone { get; private set; }
 
-    /// <summary>The batch as it is to be kept; the caller owns the reference. Null when it goes.</summary>
-    /// <param name="isProducerGone">It came in so long ago that nobody remembers its producer.</param>
+    /// <summary>Returns the compacted batch, whose reference the caller owns, or null if the batch is dropped.</summary>
+    /// <param name="isProducerGone">True if the batch is so old that its producer's state has expired.</param>
     public Result<SharedBuffer?> Filter(ReadOnlySpan<byte> batch, bool isProducerGone)
     {
         RecordBatchHeader header = new(batch);
@@ -31,7 +35,7 @@ internal sealed class RecordRetention(
 
         if (header.IsControl)
         {
-            bool isMarkerNeeded = !isProducerGone && IsLastOfProducer(header); // it raises the epoch
+            bool isMarkerNeeded = !isProducerGone && IsLastOfProducer(header); // The marker increments the producer epoch.
             bool isSaidLater = header.BaseOffset < stateRecordsGoBelow && !epochStarts.Contains(header.BaseOffset)
                 && (header.IsTransactional ? !isMarkerNeeded : TypeOf(batch) >= ControlRecordKey.FirstOwnType);
             return isSaidLater ? (SharedBuffer?)null : SharedBuffer.CopyOf(batch);
@@ -68,7 +72,7 @@ internal sealed class RecordRetention(
 
     public void Dispose() => rewriter.Dispose();
 
-    /// <summary>Of the first record in a control batch; -1 when it has none that can be read.</summary>
+    /// <summary>Returns the type of a control batch's first record; -1 if there is no readable record.</summary>
     public static short TypeOf(ReadOnlySpan<byte> controlBatch)
     {
         using RecordBatchReader reader = RecordBatchReader.Open(controlBatch, RecordReadLimits.Default, out _);
@@ -89,7 +93,7 @@ internal sealed class RecordRetention(
 
         if (record.KeyIsNull)
         {
-            return !RecordTtl.IsExpired(record, expiredBefore); // nobody sees it any more
+            return !RecordTtl.IsExpired(record, expiredBefore); // An expired record is invisible to readers.
         }
 
         if (keys.Get(record.Key) > record.Offset)

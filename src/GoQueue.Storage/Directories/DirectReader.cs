@@ -2,14 +2,18 @@ using Microsoft.Win32.SafeHandles;
 
 namespace GoQueue.Storage.Directories;
 
-/// <summary>Reads past the page cache (ADR 0012). The handle for it lasts for one read, which costs little beside a large one.</summary>
+/// <summary>
+/// Reads with direct I/O, bypassing the page cache (ADR 0012). Opens a handle for each read, which is cheap compared with a large read.
+/// </summary>
 internal static class DirectReader
 {
     private const int BlockBytes = DirectWriter.BlockBytes;
 
-    /// <summary>False when not all came, whatever the reason: a usual read then finds the end of the file, or tells of the failure.</summary>
-    /// <param name="room">As of <see cref="ILogFile.ReadThrough"/>.</param>
-    /// <param name="start">Where in it the bytes are.</param>
+    /// <summary>
+    /// Returns false if the read is incomplete for any reason. A buffered read then detects the end of the file or reports the error.
+    /// </summary>
+    /// <param name="room">The destination buffer, as for <see cref="ILogFile.ReadThrough"/>.</param>
+    /// <param name="start">The position of the data in the buffer.</param>
     public static unsafe bool TryRead(SafeFileHandle file, long position, int length, Span<byte> room, out int start)
     {
         fixed (byte* first = room)

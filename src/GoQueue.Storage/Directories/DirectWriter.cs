@@ -5,20 +5,20 @@ using Microsoft.Win32.SafeHandles;
 namespace GoQueue.Storage.Directories;
 
 /// <summary>
-/// Writes the end of a growing file past the page cache. The kernel takes whole aligned blocks only, so a write begins with what its first block
-/// holds already and ends with zeros up to a block's end; both are as they were, or lie behind the end of the data.
+/// Appends to a file with direct I/O, bypassing the page cache. The kernel accepts only whole aligned blocks, so each write starts with the
+/// existing content of its first block and is zero-padded to a block boundary. The padding lies after the end of the data.
 /// </summary>
 /// <remarks>
-/// Why: data that is flushed before it is acknowledged gains nothing from the cache, and copying it into fresh pages was a third of the broker's CPU
-/// time (ADR 0012). The kernel keeps the cache's view the same. A block is rewritten with the same beginning, so a cut
-/// in the middle of a write leaves old data as it was, exactly as with cached writes. One writer at a time.
+/// Data that is flushed before its acknowledgement gains nothing from the page cache, and copying it into new pages took a third of the
+/// broker's CPU time (ADR 0012). The kernel keeps the cache coherent. A block is rewritten with the same prefix, so a torn write leaves
+/// existing data intact, as with buffered writes. One writer at a time.
 /// </remarks>
 internal sealed class DirectWriter : IDisposable
 {
     public const int BlockBytes = 4096;
     private const int StagingBytes = 1 << 20;
 
-    /// <summary>As many as threads ever wrote at once, which are fewer than there are threads.</summary>
+    /// <summary>The pool of staging buffers. It grows only to the peak number of concurrent writes, not to the number of threads.</summary>
     private static readonly ConcurrentBag<Staging> Idle = [];
 
     private readonly SafeFileHandle cached;
@@ -32,15 +32,17 @@ internal sealed class DirectWriter : IDisposable
         this.direct = direct;
     }
 
-    /// <summary>Null when the platform or the file system has no such writes.</summary>
+    /// <summary>Returns null if the platform or file system does not support direct I/O.</summary>
     public static DirectWriter? TryOpen(SafeFileHandle file) =>
         Posix.OpenDirect(file, FileAccess.Write) is { } direct ? new DirectWriter(file, direct) : null;
 
-    /// <summary>Something else wrote to the file: what its last block holds is not known any more.</summary>
+    /// <summary>Invalidates the cached last block after the file was modified by other means.</summary>
     public void Forget() => lastBlockStart = -1;
 
-    /// <summary>False when the file system refuses such writes after all; then nothing of it counts and the caller writes as usual.</summary>
-    /// <exception cref="IOException">As of any write; how much was written is not known.</exception>
+    /// <summary>
+    /// Returns false if the file system rejects the direct write. The caller must then repeat the whole write with buffered I/O.
+    /// </summary>
+    /// <exception cref="IOException">The write failed after an unknown number of bytes.</exception>
     public bool TryWrite(long position, IReadOnlyList<ReadOnlyMemory<byte>> data)
     {
         Staging staging = Idle.TryTake(out Staging? idle) ? idle : new Staging();
@@ -66,7 +68,7 @@ internal sealed class DirectWriter : IDisposable
             lastBlock.AsSpan(0, filled).CopyTo(area);
         }
 
-        lastBlockStart = -1; // until all is written
+        lastBlockStart = -1; // Invalid until the whole write succeeds.
         for (int i = 0; i < data.Count; i++)
         {
             ReadOnlySpan<byte> rest = data[i].Span;
@@ -123,7 +125,7 @@ internal sealed class DirectWriter : IDisposable
             int read = RandomAccess.Read(cached, lastBlock.AsSpan(total, length - total), blockStart + total);
             if (read == 0)
             {
-                lastBlock.AsSpan(total, length - total).Clear(); // beyond the end of the file: zeros, as a gap would be
+                lastBlock.AsSpan(total, length - total).Clear(); // Bytes beyond the end of the file are zeros, as in a hole.
                 break;
             }
 
@@ -131,7 +133,7 @@ internal sealed class DirectWriter : IDisposable
         }
     }
 
-    /// <summary>A mebibyte of block-aligned memory that does not move, one per thread that writes; there are a few.</summary>
+    /// <summary>A pinned, block-aligned buffer of 1 MiB for one concurrent write.</summary>
     private sealed class Staging
     {
         private readonly byte[] memory = GC.AllocateUninitializedArray<byte>(StagingBytes + BlockBytes, pinned: true);

@@ -1,18 +1,21 @@
 namespace GoQueue.Storage.Directories;
 
 /// <summary>
-/// The files of one node that are open, each with a handle of the operating system, or two while it is written past the cache. The system grants a process only so many: a file that nobody
-/// uses gives its handles up, and takes others when it is used again. So a node may have any number of partitions.
+/// Limits a node's open file handles. Each file uses one handle, or two with direct writes. An idle file closes its handles and reopens
+/// them on demand, so the process's handle limit does not limit the number of partitions.
 /// </summary>
-/// <param name="max">Files that stay open; beyond it those are closed that were not used for longest.</param>
-/// <remarks>Any thread. The lock here is taken last and alone. A file whose lock is taken is in use and passed over, so that files may close each other.</remarks>
+/// <param name="max">The maximum number of open files. Beyond it, the least recently used are closed.</param>
+/// <remarks>
+/// Thread-safe. This class's lock is innermost: no other lock is taken inside it. A file whose own lock is held is in use and is skipped,
+/// so one file can safely trigger the closing of others.
+/// </remarks>
 public sealed class OpenFiles(int max)
 {
     private int max = max;
     private readonly Lock gate = new();
-    private readonly LinkedList<PhysicalLogFile> files = new(); // who comes first is looked at first
+    private readonly LinkedList<PhysicalLogFile> files = new(); // In the order in which they are considered for closing.
 
-    /// <summary>For hosts with few files.</summary>
+    /// <summary>An instance without a limit, for hosts with few files.</summary>
     public static OpenFiles Unlimited => new(int.MaxValue);
 
     public int Count
@@ -26,17 +29,17 @@ public sealed class OpenFiles(int max)
         }
     }
 
-    /// <summary>Files that stay open from now on; what is too many then is closed with the next openings.</summary>
+    /// <summary>Changes the limit. Excess files are closed when other files are next opened.</summary>
     public void Keep(int count) => Volatile.Write(ref max, count);
 
-    /// <summary>Told, from any thread, that the system had no handle left although files were closed. Must be quick.</summary>
+    /// <summary>Invoked, from any thread, when no file handle is available even after closing idle files. It must return quickly.</summary>
     public Action? OnShortage { get; set; }
 
-    /// <summary>Closes every file that was not used since the last call. Blocks on the disk: what was written and never flushed is flushed first.</summary>
+    /// <summary>Closes every file that was not used since the last call. Blocks, because unflushed writes are flushed first.</summary>
     public void CloseIdle() => Close(Count, keep: 0);
 
-    /// <summary>Opens something; when the system has no handle left, once more after files were closed.</summary>
-    /// <exception cref="OutOfHandlesException">There is still none.</exception>
+    /// <summary>Opens a file. If handles are exhausted, closes idle files and retries once.</summary>
+    /// <exception cref="OutOfHandlesException">The retry also found no free handle.</exception>
     internal T Open<T>(string path, Func<T> open)
     {
         try
@@ -75,18 +78,18 @@ public sealed class OpenFiles(int max)
         }
     }
 
-    /// <summary>After an opening: closes others when there are too many.</summary>
+    /// <summary>Closes idle files if too many are open. Call it after opening a file.</summary>
     internal void Trim()
     {
         int count = Count;
         int most = Volatile.Read(ref max);
         if (count > most)
         {
-            Close(2 * count, keep: most - (most / 8)); // an eighth more, so that not every opening comes here
+            Close(2 * count, keep: most - (most / 8)); // Close an extra eighth, so that not every open triggers a trim.
         }
     }
 
-    /// <summary>A file that was used since it was last looked at is passed over once.</summary>
+    /// <summary>Closes idle files. A file used since it was last examined gets a second chance.</summary>
     private void Close(int looks, int keep)
     {
         for (; looks > 0 && Count > keep && Next() is { } file; looks--)

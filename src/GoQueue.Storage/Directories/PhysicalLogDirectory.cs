@@ -1,4 +1,4 @@
-#pragma warning disable RS0030 // the one place below the server that touches the file system (docs/architecture.md)
+#pragma warning disable RS0030 // The only file system access below the server (docs/architecture.md).
 using System.IO.Enumeration;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
@@ -11,16 +11,16 @@ public sealed class PhysicalLogDirectory : ILogDirectory
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
     private readonly OpenFiles files;
-    private readonly List<PhysicalLogFile> named = []; // those in use that are found under a name; also the lock for it
+    private readonly List<PhysicalLogFile> named = []; // The files in use that still have a name. Also its own lock.
 
-    /// <summary>As the other one, with any number of open files.</summary>
+    /// <summary>Opens a directory without a limit on open files.</summary>
     public PhysicalLogDirectory(string path)
         : this(path, OpenFiles.Unlimited)
     {
     }
 
     /// <param name="path">Absolute or relative to the working directory at this moment.</param>
-    /// <param name="files">Of this directory and those in it.</param>
+    /// <param name="files">Limits the open files of this directory and its subdirectories.</param>
     /// <exception cref="IOException">The path is a file, or cannot be created.</exception>
     /// <exception cref="UnauthorizedAccessException">This process may not create it.</exception>
     public PhysicalLogDirectory(string path, OpenFiles files)
@@ -41,7 +41,8 @@ public sealed class PhysicalLogDirectory : ILogDirectory
 
     public IReadOnlyList<LogDirectoryEntry> List()
     {
-        // Only files cost a call of the system each. One may go while we look (a reader's last handle on a deleted segment); then its length is 0.
+        // Each file costs one system call. A file that disappears during the listing (when a reader releases a deleted segment) has length
+        // 0.
         List<LogDirectoryEntry> entries =
         [
             .. new FileSystemEnumerable<LogDirectoryEntry>(
@@ -119,7 +120,8 @@ public sealed class PhysicalLogDirectory : ILogDirectory
         SafeFileHandle handle;
         try
         {
-            // FileShare.None takes an advisory lock that the system drops with the process, however it ends; unless .NET is told not to, or the file system has none. Then the one below tells.
+            // FileShare.None takes an advisory lock that is released however the process exits. .NET skips it if locking is disabled or
+            // unsupported; the explicit lock below covers those cases.
             handle = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         }
         catch (IOException) when (File.Exists(path))
@@ -130,7 +132,7 @@ public sealed class PhysicalLogDirectory : ILogDirectory
         bool isTaken;
         try
         {
-            isTaken = OperatingSystem.IsWindows() || Posix.TryLock(handle); // there the file itself can be opened once
+            isTaken = OperatingSystem.IsWindows() || Posix.TryLock(handle); // On Windows, the share mode is already exclusive.
         }
         catch (IOException failure)
         {
@@ -149,12 +151,12 @@ public sealed class PhysicalLogDirectory : ILogDirectory
         return handle;
     }
 
-    /// <summary>For a file of this directory, as often as it is opened.</summary>
+    /// <summary>Opens a handle to a file in this directory. Called on every open and reopen.</summary>
     internal SafeFileHandle OpenHandle(string name, FileMode mode, FileAccess access) => File.OpenHandle(Full(name), mode, access, FileShare.ReadWrite | FileShare.Delete);
 
     internal long LengthOf(string name) => new FileInfo(Full(name)).Length;
 
-    /// <summary>A file that nobody uses any more, or that has no name.</summary>
+    /// <summary>Stops tracking a file that was disposed or has lost its name.</summary>
     internal void Closed(PhysicalLogFile file)
     {
         lock (named)
@@ -163,7 +165,7 @@ public sealed class PhysicalLogDirectory : ILogDirectory
         }
     }
 
-    /// <summary>Creates missing levels with mode 0700, each made durable in the level above it when asked.</summary>
+    /// <summary>Creates missing directories with mode 0700, optionally syncing each one's parent.</summary>
     private void CreateDirectories(string path, bool isDurable)
     {
         if (Directory.Exists(path))
@@ -224,7 +226,7 @@ public sealed class PhysicalLogDirectory : ILogDirectory
         return file;
     }
 
-    /// <summary>The files in use that go by a name which is about to be another's, or nobody's: whoever reads one goes on reading it.</summary>
+    /// <summary>Pins the handles of files whose name is about to be replaced or deleted, so that their readers can continue.</summary>
     private PhysicalLogFile[] KeepOpen(string name)
     {
         PhysicalLogFile[] found;

@@ -3,8 +3,9 @@ using Microsoft.Win32.SafeHandles;
 namespace GoQueue.Storage.Directories;
 
 /// <summary>
-/// A file of the operating system, read and written at positions. Its handle is taken when it is needed and may be given up between two uses (<see cref="OpenFiles"/>): never while
-/// something written is not flushed, because the system tells of a failed write only who had the file open, and never once the file has no name to be found under again.
+/// An operating system file with positional I/O. Its handle is opened on demand and may be closed between uses (<see cref="OpenFiles"/>).
+/// The handle stays open while writes are unflushed, because the kernel reports write errors only to open handles. It also stays open once
+/// the file has no name by which to reopen it.
 /// </summary>
 internal sealed class PhysicalLogFile : ILogFile
 {
@@ -12,12 +13,12 @@ internal sealed class PhysicalLogFile : ILogFile
     private readonly FileAccess access;
     private readonly OpenFiles files;
     private readonly LinkedListNode<PhysicalLogFile> place;
-    private readonly Lock gate = new(); // for what follows
+    private readonly Lock gate = new(); // Guards the fields below.
     private SafeFileHandle? handle;
     private DirectWriter? direct;
-    private FlushFailedException? failure; // of a flush that nobody waited for
+    private FlushFailedException? failure; // From a flush that no caller was waiting for.
     private int users;
-    private bool isUsed; // since it was last looked at
+    private bool isUsed; // Since the last idle check.
     private bool isDirty;
     private bool isKeptOpen;
     private bool isDisposed;
@@ -39,7 +40,7 @@ internal sealed class PhysicalLogFile : ILogFile
         files.Trim();
     }
 
-    /// <summary>In its directory. Changed by the directory only, while the file is kept open.</summary>
+    /// <summary>The file name. Only the directory changes it, while the handle is pinned.</summary>
     public string Name { get; set; }
 
     public long Length
@@ -50,7 +51,7 @@ internal sealed class PhysicalLogFile : ILogFile
             {
                 if (handle is null && !isDisposed)
                 {
-                    return directory.LengthOf(Name); // looked at for every log now and then: no reason to open it
+                    return directory.LengthOf(Name); // Polled for every log, so avoid reopening the file.
                 }
             }
 
@@ -174,7 +175,7 @@ internal sealed class PhysicalLogFile : ILogFile
         directory.Closed(this);
     }
 
-    /// <summary>Takes a handle and keeps it: the name is about to go, or to change. False when the file is gone already.</summary>
+    /// <summary>Opens and pins the handle before a deletion or rename. Returns false if the file is already gone.</summary>
     public bool TryKeepOpen()
     {
         try
@@ -201,7 +202,7 @@ internal sealed class PhysicalLogFile : ILogFile
         }
     }
 
-    /// <summary>It has a name again.</summary>
+    /// <summary>Unpins the handle once the file has a name again.</summary>
     public void MayClose()
     {
         lock (gate)
@@ -210,7 +211,9 @@ internal sealed class PhysicalLogFile : ILogFile
         }
     }
 
-    /// <summary>Closes the file unless it was used since the last call. What was never flushed is flushed first; a failure is told to the next who writes or flushes.</summary>
+    /// <summary>
+    /// Closes the file unless it was used since the last call. Flushes pending writes first; the next write or flush reports any failure.
+    /// </summary>
     public void CloseIfIdle()
     {
         if (!gate.TryEnter())
@@ -347,7 +350,7 @@ internal sealed class PhysicalLogFile : ILogFile
         }
         catch (OutOfHandlesException)
         {
-            return false; // this time
+            return false; // Fall back to a buffered write for this call only.
         }
         catch (IOException full) when (Posix.IsDiskFull(full))
         {

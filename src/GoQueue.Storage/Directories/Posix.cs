@@ -3,19 +3,22 @@ using Microsoft.Win32.SafeHandles;
 
 namespace GoQueue.Storage.Directories;
 
-/// <summary>The calls of the C library that .NET has no door to: flushing a directory, flushing a file without forgiving errors, reserving room in a file, writing past the page cache, large pages, and locking.</summary>
+/// <summary>
+/// C library calls that .NET does not expose: directory fsync, file fsync with strict errors, preallocation, direct I/O, huge pages and
+/// locking.
+/// </summary>
 /// <remarks>
-/// Only names that glibc and musl both have: the variants for large files (pwrite64) are glibc's own, and the plain ones take as much where a pointer has 64 bits. Lengths are native integers
-/// for that.
+/// Uses only functions that both glibc and musl provide. The large-file variants (pwrite64) are glibc-specific, and the plain ones are
+/// equivalent on 64-bit platforms. Lengths are therefore native integers.
 /// </remarks>
 internal static partial class Posix
 {
     private const int ReadOnlyCloseOnExec = 0x80000; // O_RDONLY | O_CLOEXEC, the same on x64 and arm64
     private const int WriteOnlyCloseOnExec = 0x80001; // O_WRONLY | O_CLOEXEC
-    private const int DirectOnX64 = 0x4000; // O_DIRECT, which differs
+    private const int DirectOnX64 = 0x4000; // O_DIRECT, which differs by architecture
     private const int DirectOnArm64 = 0x10000;
     private const int WillNeed = 3; // POSIX_FADV_WILLNEED, the same on x64 and arm64
-    private const int NotNeeded = 4; // POSIX_FADV_DONTNEED, too
+    private const int NotNeeded = 4; // POSIX_FADV_DONTNEED, the same on x64 and arm64
     private const int LargePages = 14; // MADV_HUGEPAGE
     private const int Interrupted = 4;
     private const int Invalid = 22;
@@ -27,11 +30,11 @@ internal static partial class Posix
     private const int WouldBlockElsewhere = 35;
     private const int ExclusiveWithoutWaiting = 6; // LOCK_EX | LOCK_NB
 
-    /// <summary>Older kernels do not tell of failures.</summary>
+    /// <summary>True if <c>syncfs</c> is usable. Kernels before Linux 5.8 do not report its errors.</summary>
     public static bool CanFlushFileSystem { get; } = OperatingSystem.IsLinux() && Environment.OSVersion.Version >= new Version(5, 8);
 
-    /// <param name="files">Make room when the system has no handle left for the directory.</param>
-    /// <param name="isWholeFileSystem">Everything on the directory's file system: many new files cost no more than one.</param>
+    /// <param name="files">Closes idle files if no handle is available for the directory.</param>
+    /// <param name="isWholeFileSystem">Flushes the directory's whole file system, so that many new files need only one flush.</param>
     public static void FlushDirectory(string path, OpenFiles files, bool isWholeFileSystem = false)
     {
         if (!OperatingSystem.IsLinux())
@@ -69,10 +72,11 @@ internal static partial class Posix
     }
 
     /// <summary>
-    /// Brings a file's data and length down to the device. .NET's own call also brings down when it was last changed, which nobody asks for, and takes "read-only file system" for success, which is what ext4 answers once it has given
-    /// up writing: a batch acknowledged after such a flush is gone with the page cache. Here every refusal is one.
+    /// Flushes a file's data and length with <c>fdatasync</c> and reports every error. .NET's flush needlessly writes the modification time
+    /// too, and treats "read-only file system" as success. ext4 returns that error after it has stopped writing, so a batch acknowledged
+    /// after such a flush would be lost with the page cache.
     /// </summary>
-    /// <exception cref="IOException">The system refused, whatever the reason.</exception>
+    /// <exception cref="IOException">The flush failed for any reason.</exception>
     public static void Flush(SafeFileHandle file)
     {
         int result;
@@ -87,8 +91,8 @@ internal static partial class Posix
         }
     }
 
-    /// <summary>The same file again for writes or reads past the page cache; null when the platform or the file system has none.</summary>
-    /// <exception cref="IOException">The system has no handle left.</exception>
+    /// <summary>Reopens a file for direct I/O. Returns null if the platform or file system does not support it.</summary>
+    /// <exception cref="IOException">No file handle is available.</exception>
     public static SafeFileHandle? OpenDirect(SafeFileHandle file, FileAccess access)
     {
         int flag = RuntimeInformation.ProcessArchitecture switch
@@ -112,8 +116,8 @@ internal static partial class Posix
         return IsOutOfHandles(refusal) ? throw refusal : null;
     }
 
-    /// <summary>Writes all of an aligned run of blocks. False when the file system does not take such writes.</summary>
-    /// <exception cref="IOException">Any other refusal; its HResult is the error number, as .NET's writes have it.</exception>
+    /// <summary>Writes aligned blocks in full. Returns false if the file system does not support direct writes.</summary>
+    /// <exception cref="IOException">Any other error. <c>HResult</c> holds the errno, as for .NET's own writes.</exception>
     public static unsafe bool TryWriteDirect(SafeFileHandle file, ReadOnlySpan<byte> blocks, long position)
     {
         while (!blocks.IsEmpty)
@@ -146,7 +150,9 @@ internal static partial class Posix
         return true;
     }
 
-    /// <summary>Extends with room reserved. False when the file system cannot; the caller then extends without.</summary>
+    /// <summary>
+    /// Extends a file with preallocated space. Returns false if that is unsupported; the caller then extends it without preallocation.
+    /// </summary>
     public static bool TryReserve(SafeFileHandle file, string path, long from, long length)
     {
         if (!OperatingSystem.IsLinux())
@@ -168,13 +174,13 @@ internal static partial class Posix
         return result == 0;
     }
 
-    /// <summary>Lets the system forget the clean pages of a range. Only a hint, so that a refusal is none.</summary>
+    /// <summary>Hints that the clean pages of a range can be evicted. Errors are ignored.</summary>
     public static void DropFromCache(SafeFileHandle file, long from, long length) => Advise(file, from, length, NotNeeded);
 
-    /// <summary>Lets the system fetch a range from the device without waiting for it.</summary>
+    /// <summary>Starts an asynchronous read-ahead of a range.</summary>
     public static void BringIntoCache(SafeFileHandle file, long from, long length) => Advise(file, from, length, WillNeed);
 
-    /// <summary>Memory that was not touched yet gets large pages where the system has some. Only a hint, too.</summary>
+    /// <summary>Hints that untouched memory should use huge pages where available.</summary>
     public static void WantLargePages(nint address, nint length)
     {
         if (OperatingSystem.IsLinux())
@@ -191,11 +197,11 @@ internal static partial class Posix
     }
 
     /// <summary>
-    /// Takes the lock that only one holder has and that ends with its process. .NET takes the same when it opens a file for one user, but not when it is told not to
-    /// (DOTNET_SYSTEM_IO_DISABLEFILELOCKING), and it goes on without where the file system has none.
+    /// Takes an exclusive lock that is released when the process exits. .NET takes the same lock for an unshared file, but silently skips
+    /// it if DOTNET_SYSTEM_IO_DISABLEFILELOCKING is set or the file system has no locks.
     /// </summary>
-    /// <returns>False when somebody else has it.</returns>
-    /// <exception cref="IOException">There are no locks here.</exception>
+    /// <returns>False if the lock is already held.</returns>
+    /// <exception cref="IOException">The file system does not support locks.</exception>
     public static bool TryLock(SafeFileHandle file)
     {
         int result;
@@ -216,7 +222,7 @@ internal static partial class Posix
         ? (failure.HResult & 0xFFFF) is 0x27 or 0x70
         : failure.HResult is NoSpace or QuotaExceeded;
 
-    /// <summary>This process, or the system, has as many files open as it may.</summary>
+    /// <summary>Returns true if the process or the system has reached its limit of open files.</summary>
     public static bool IsOutOfHandles(IOException failure) => OperatingSystem.IsWindows()
         ? (failure.HResult & 0xFFFF) == 4
         : failure.HResult is TooManyOfTheSystem or TooManyOfTheProcess;

@@ -2,7 +2,9 @@ using GoQueue.Core;
 
 namespace GoQueue.Storage.Directories;
 
-/// <summary>There is no room, on the disk or for another open file. Nothing counts as written; the file is as long as it was. It passes.</summary>
+/// <summary>
+/// Disk space or file handles are exhausted. Nothing counts as written, and the file length is unchanged. The condition is transient.
+/// </summary>
 public class DiskFullException : IOException
 {
     public DiskFullException(string path, Exception? inner = null)
@@ -13,16 +15,16 @@ public class DiskFullException : IOException
     private protected DiskFullException(ErrorCode code, string message, Exception? inner)
         : base(message, inner) => Code = code;
 
-    /// <summary>What a request is told that could not be done for it.</summary>
+    /// <summary>The error code for requests that fail because of this exception.</summary>
     public ErrorCode Code { get; }
 }
 
-/// <summary>The system lets this process open no more files, although it closed those that nobody uses.</summary>
+/// <summary>The process has reached its limit of open files, even after closing idle ones.</summary>
 public sealed class OutOfHandlesException(string path, Exception inner)
     : DiskFullException(ErrorCode.Overloaded,
         $"{path} cannot be opened: this process has reached its limit of open files and connections (ulimit -n)", inner);
 
-/// <summary>A flush failed: what the device holds is unknown. The log stops and goes through recovery at the next start.</summary>
+/// <summary>An fsync failed, so the content on disk is unknown. The log stops and is recovered at the next startup.</summary>
 public sealed class FlushFailedException(string path, Exception? inner = null) : IOException(
     $"flush (fsync) of {path} failed; the log cannot be used until the node restarts", inner);
 
@@ -35,7 +37,7 @@ public sealed class LockUnsupportedException(string path, Exception cause) : IOE
         + "local disk, or mount the file system with lock support (for NFS, without nolock).", cause);
 
 /// <summary>
-/// Something else than the log cut short the file that it writes: what was flushed into it is not all there. The log stops; opening it again finds and marks what is lost.
+/// The active segment was truncated externally and flushed data is missing. The log stops; reopening it finds and marks the lost range.
 /// </summary>
 /// <param name="at">The first offset that is lost.</param>
 public sealed class DamagedLogException(string path, Offset at, string detail) : IOException($"{path} is corrupt at offset {at}: {detail}")
@@ -44,11 +46,11 @@ public sealed class DamagedLogException(string path, Offset at, string detail) :
     public Offset At { get; } = at;
 }
 
-/// <summary>A log that met a failed flush or write earlier refuses further work until it is opened again.</summary>
+/// <summary>The log rejects all operations after a failed flush or write, until it is reopened.</summary>
 public sealed class LogFailedException(string path, Exception cause)
     : IOException($"the log in {path} stopped after a failure and must be reopened: {cause.Message}", cause);
 
-/// <summary>A file is of a version that this program does not read any more. Nothing was changed.</summary>
+/// <summary>A file has a format version that is no longer supported. Nothing was changed.</summary>
 public sealed class OlderFormatException(string path, int version, int supported)
     : IOException(
         $"{path} has format version {version}, a pre-release format, and this program supports version {supported}: move the directory "
@@ -58,5 +60,5 @@ public sealed class OlderFormatException(string path, int version, int supported
 public sealed class NewerFormatException(string path, int version, int supported)
     : IOException($"{path} has format version {version} and this program supports up to {supported}; start the newer version again");
 
-/// <summary>A file of long-pending state does not hold what was written to it. What it held is at the other replicas.</summary>
+/// <summary>A pending file is corrupt. Its content is available from the other replicas.</summary>
 public sealed class DamagedPendingException(string path, string detail) : IOException($"{path} is corrupt: {detail}");

@@ -1,6 +1,9 @@
 namespace GoQueue.Storage.Directories;
 
-/// <summary>A directory whose flushes are left to whoever made it, with <see cref="ILogDirectory.SyncTree"/> of one above. Only for files that are new, and closed before that.</summary>
+/// <summary>
+/// A directory wrapper that skips all flushes. The caller must later call <see cref="ILogDirectory.SyncTree"/> on an ancestor. Use it only
+/// for new files that are closed before that call.
+/// </summary>
 internal sealed class UnflushedDirectory(ILogDirectory directory) : ILogDirectory
 {
     public string Path => directory.Path;
@@ -21,7 +24,7 @@ internal sealed class UnflushedDirectory(ILogDirectory directory) : ILogDirector
 
     public void Sync()
     {
-        // later, with everything else
+        // Deferred to SyncTree.
     }
 
     public ILogDirectory Subdirectory(string name) => new UnflushedDirectory(directory.Subdirectory(name));
@@ -44,7 +47,7 @@ internal sealed class UnflushedDirectory(ILogDirectory directory) : ILogDirector
 
         public void Flush()
         {
-            // later, with everything else
+            // Deferred to SyncTree.
         }
 
         public void SetLength(long length) => file.SetLength(length);

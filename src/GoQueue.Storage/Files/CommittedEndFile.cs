@@ -5,8 +5,8 @@ using GoQueue.Storage.Directories;
 namespace GoQueue.Storage.Files;
 
 /// <summary>
-/// An offset below which everything is committed, so that a restart need not take all it holds for uncommitted. A lower bound: a missing or damaged file says 0.
-/// Durable before what relies on it: the removal of records for which a snapshot stands, and of older snapshots.
+/// Stores a lower bound on the committed end offset, so that a restarted replica need not treat its whole log as uncommitted. A missing or
+/// corrupt file reads as 0. It must be durable before older snapshots, or records that a snapshot covers, are removed.
 /// </summary>
 internal static class CommittedEndFile
 {
@@ -17,7 +17,7 @@ internal static class CommittedEndFile
             ? Offset.Max(Offset.Zero, new Offset(BinaryPrimitives.ReadInt64BigEndian(payload)))
             : Offset.Zero;
 
-    /// <exception cref="DiskFullException">No room; the older one still stands.</exception>
+    /// <exception cref="DiskFullException">The disk is full. The previous value remains.</exception>
     public static void Store(LogFolder directory, Offset end)
     {
         Span<byte> payload = stackalloc byte[sizeof(long)];
@@ -25,6 +25,6 @@ internal static class CommittedEndFile
         FramedFile.Replace(directory, FileName, FileKind.CommittedEnd, payload);
     }
 
-    /// <summary>An unclean election took committed records back: nothing is known of what will stand there. The caller syncs the directory.</summary>
+    /// <summary>Deletes the file after an unclean election has truncated committed records. The caller syncs the directory.</summary>
     public static void Forget(LogFolder directory) => directory.Delete(FileName);
 }

@@ -1,6 +1,6 @@
 namespace GoQueue.Storage.Files;
 
-/// <summary>What a file with the <c>GQ</c> header holds; byte 3 of it (docs/internals).</summary>
+/// <summary>The type of a file with a <c>GQ</c> header, stored in byte 3 (docs/internals).</summary>
 internal enum FileKind : byte
 {
     Checkpoint = 1,

@@ -4,16 +4,16 @@ using GoQueue.Storage.Directories;
 
 namespace GoQueue.Storage.Files;
 
-/// <summary>Everything below <paramref name="End"/> was on the device when this was written.</summary>
+/// <summary>A flush checkpoint: all offsets below <paramref name="End"/> were on disk when it was written.</summary>
 /// <param name="End">The first offset that may not be flushed.</param>
-/// <param name="SegmentBase">Base offset of the segment that holds it.</param>
-/// <param name="Position">Its byte position in that segment.</param>
-/// <param name="UnflushedWindow">Bytes that the log never exceeds between two flushes (docs/internals/checkpoint.md).</param>
+/// <param name="SegmentBase">The base offset of the segment that contains the end offset.</param>
+/// <param name="Position">The byte position of the end offset in its segment.</param>
+/// <param name="UnflushedWindow">The maximum number of bytes written between two flushes (docs/internals/checkpoint.md).</param>
 internal readonly record struct CheckpointEntry(Offset End, Offset SegmentBase, long Position, int UnflushedWindow);
 
 /// <summary>
-/// The flush checkpoint: two slots, 4 KiB apart, written in turn, so that a torn write spoils at most the newer one. The file never
-/// changes its length after creation: an update needs no room and flushes data only.
+/// The flush checkpoint file. Its two slots, 4 KiB apart, are written alternately, so a torn write corrupts at most the newer one. The file
+/// has a fixed length, so an update needs no free space and flushes only data.
 /// </summary>
 internal sealed class FlushCheckpoint : IDisposable
 {
@@ -22,7 +22,7 @@ internal sealed class FlushCheckpoint : IDisposable
     public const int SlotSize = 48;
     public const int FileSize = 2 * SlotStride;
 
-    private const byte Version = 2; // version 1 did not say whose it is
+    private const byte Version = 2; // Version 1 did not include the log identity.
     private const int ChecksumAt = 4;
 
     private readonly ILogFile file;
@@ -37,7 +37,7 @@ internal sealed class FlushCheckpoint : IDisposable
         Newest = newest;
     }
 
-    /// <summary>Null when neither slot is readable.</summary>
+    /// <summary>The latest checkpoint; null if neither slot is readable.</summary>
     public CheckpointEntry? Newest { get; private set; }
 
     public static FlushCheckpoint Open(LogFolder directory)
@@ -47,7 +47,7 @@ internal sealed class FlushCheckpoint : IDisposable
         {
             ILogFile created = directory.Create(FileName);
             created.Write(0, new byte[FileSize]);
-            created.Flush(); // its name becomes durable with the first segment's; without it the log is scanned from its start
+            created.Flush(); // The name becomes durable with the first segment's. Without the file, recovery scans the whole log.
             return new FlushCheckpoint(created, place, 0, null);
         }
 
@@ -70,7 +70,10 @@ internal sealed class FlushCheckpoint : IDisposable
         return new FlushCheckpoint(found, place, newestSequence, newest);
     }
 
-    /// <summary>A disk without room left it shorter when it was created. The room is taken now or the log does not open: no update may fail for want of it.</summary>
+    /// <summary>
+    /// Extends a file that a full disk left too short at creation. If that fails, the log does not open, because updates must never need
+    /// free space.
+    /// </summary>
     private static void Complete(ILogFile file)
     {
         long length = file.Length;
@@ -91,7 +94,7 @@ internal sealed class FlushCheckpoint : IDisposable
         }
     }
 
-    /// <summary>Durable when it returns.</summary>
+    /// <summary>Writes and flushes a checkpoint.</summary>
     public void Write(CheckpointEntry entry)
     {
         sequence++;

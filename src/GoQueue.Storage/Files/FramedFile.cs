@@ -6,23 +6,24 @@ using GoQueue.Storage.Directories;
 namespace GoQueue.Storage.Files;
 
 /// <summary>
-/// Small files that are replaced whole: <c>GQ</c>, version (1 byte), kind (1), payload length (int32), CRC-32C of these eight bytes and the
-/// payload (uint32), payload. Big-endian. The checksum begins with whose log it is and the name of the file, so that a file in another place is not taken for its own. Written to a temporary name, flushed, renamed, and the directory synced, so that a crash leaves
-/// the old content or the new, and the checksum tells when the device did not keep its word.
+/// Reads and atomically replaces small files. Layout, big-endian: <c>GQ</c>, version (1 byte), kind (1 byte), payload length (int32),
+/// CRC-32C of those eight bytes and the payload (uint32), payload. The checksum is seeded with the log identity and file name, so a
+/// misplaced file is rejected. A write uses a temporary file, fsync, rename and directory sync, so a crash leaves the old or the new
+/// content. The checksum detects a disk that violates this.
 /// </summary>
 internal static class FramedFile
 {
-    public const byte Version = 2; // version 1 did not say whose it is
+    public const byte Version = 2; // Version 1 did not include the log identity.
     public const int HeaderSize = 12;
     public const string TemporarySuffix = ".tmp";
 
-    /// <summary>Bound on what is read back; a longer file is damaged.</summary>
+    /// <summary>The maximum size to read. A longer file is treated as corrupt.</summary>
     public const int MaxPayloadBytes = 256 * 1024 * 1024;
 
     private const int ChecksumAt = 8;
     private const int MaxNameBytes = 64;
 
-    /// <summary>Durable when it returns. On <see cref="DiskFullException"/> the old content stays.</summary>
+    /// <summary>Durably replaces a file. On <see cref="DiskFullException"/>, the old content remains.</summary>
     public static void Replace(LogFolder directory, string name, FileKind kind, ReadOnlySpan<byte> payload)
     {
         string temporary = name + TemporarySuffix;
@@ -46,8 +47,8 @@ internal static class FramedFile
         directory.Sync();
     }
 
-    /// <summary>The payload, or null when the file is missing or damaged.</summary>
-    /// <exception cref="NewerFormatException">The file is sound but of a later version.</exception>
+    /// <summary>Returns the payload, or null if the file is missing or corrupt.</summary>
+    /// <exception cref="NewerFormatException">The file is intact but has a newer format version.</exception>
     public static byte[]? TryRead(LogFolder directory, string name, FileKind kind)
     {
         if (!directory.Exists(name))
@@ -71,8 +72,8 @@ internal static class FramedFile
         return TryParse(bytes, Place(directory.Identity, name), kind, $"{directory.Path}/{name}", out ReadOnlySpan<byte> payload) ? payload.ToArray() : null;
     }
 
-    /// <summary>Checks a whole file; the fuzz door of every kind that is framed.</summary>
-    /// <param name="place">Of <see cref="Place"/>.</param>
+    /// <summary>Validates a whole file. This is the fuzzing entry point for all framed files.</summary>
+    /// <param name="place">The checksum seed from <see cref="Place"/>.</param>
     public static bool TryParse(ReadOnlySpan<byte> bytes, uint place, FileKind kind, string path, out ReadOnlySpan<byte> payload)
     {
         payload = default;
@@ -92,7 +93,7 @@ internal static class FramedFile
         return true;
     }
 
-    /// <summary>Where a file belongs, as its checksum begins: the owner, the number, the name.</summary>
+    /// <summary>Returns the checksum seed that binds a file to its log identity and file name.</summary>
     public static uint Place(LogIdentity identity, string name)
     {
         Span<byte> place = stackalloc byte[LogIdentity.Size + MaxNameBytes];
@@ -100,7 +101,7 @@ internal static class FramedFile
         return Crc32C.Compute(place[..(LogIdentity.Size + Encoding.ASCII.GetBytes(name, place[LogIdentity.Size..]))]);
     }
 
-    /// <summary>The payload is not copied: snapshots of a fold may be large.</summary>
+    /// <summary>Writes the header and payload without copying the payload, because state snapshots can be large.</summary>
     private static void Write(ILogFile file, uint place, FileKind kind, ReadOnlySpan<byte> payload)
     {
         Invariant.Check(payload.Length <= MaxPayloadBytes - HeaderSize, "a framed file is bounded", MaxPayloadBytes, payload.Length);

@@ -2,9 +2,10 @@ using GoQueue.Storage.Directories;
 
 namespace GoQueue.Storage.Files;
 
-/// <summary>The directory of one log, and whose it is: what every file in it is made for and checked against.</summary>
+/// <summary>The directory of one log, with the identity that all its files are written with and validated against.</summary>
 /// <remarks>
-/// While the log is opened, which one thread does, the names of the files are remembered: a dozen parts look for theirs, and a node opens thousands of logs at its start. Every change of a name goes through here.
+/// File names are cached while a single thread opens the log, because about a dozen components look for their files and a node opens
+/// thousands of logs at startup. All name changes go through this class.
 /// </remarks>
 internal sealed class LogFolder(ILogDirectory directory, LogIdentity identity) : ILogDirectory
 {
@@ -19,10 +20,10 @@ internal sealed class LogFolder(ILogDirectory directory, LogIdentity identity) :
     /// <summary>Names of the files, in ordinal order; a copy.</summary>
     public IReadOnlyList<string> FileNames => names is null ? ReadNames() : [.. names];
 
-    /// <summary>Remembers the names until <see cref="Opened"/>.</summary>
+    /// <summary>Caches the file names until <see cref="Opened"/>.</summary>
     public void BeginOpening() => names = new SortedSet<string>(ReadNames(), StringComparer.Ordinal);
 
-    /// <summary>From now on other threads may use the log.</summary>
+    /// <summary>Drops the name cache, because other threads may now use the log.</summary>
     public void Opened() => names = null;
 
     public IReadOnlyList<LogDirectoryEntry> List() => directory.List();

@@ -5,11 +5,11 @@ using GoQueue.Storage.Directories;
 namespace GoQueue.Storage.Files;
 
 /// <summary>
-/// Where a partition begins (ADR 0017): what this replica has promised, and the last it heard that a leader tells. Both only grow, but for a truncation below the
-/// promise, which only an unclean election brings about. A missing or damaged file says nothing: then the first offset that is kept counts.
+/// Stores this replica's promised start and the last log start offset reported by a leader (ADR 0017). Both only increase, unless an
+/// unclean election truncates below the promised start. If the file is missing or corrupt, the first retained offset applies.
 /// </summary>
-/// <param name="Promised">This replica tells no start below it when it leads. 0 or more.</param>
-/// <param name="Told">The partition begins there or behind. 0 or more.</param>
+/// <param name="Promised">The lowest log start offset that this replica will report as leader. Non-negative.</param>
+/// <param name="Told">A lower bound on the partition's log start offset, as reported by a leader. Non-negative.</param>
 internal readonly record struct LogStartFile(Offset Promised, Offset Told)
 {
     public const string FileName = "log-start";
@@ -21,7 +21,7 @@ internal readonly record struct LogStartFile(Offset Promised, Offset Told)
             ? new LogStartFile(Read(payload), Read(payload.AsSpan(sizeof(long))))
             : default;
 
-    /// <exception cref="DiskFullException">No room; the older one still stands.</exception>
+    /// <exception cref="DiskFullException">The disk is full. The previous value remains.</exception>
     public void Store(LogFolder directory)
     {
         Span<byte> payload = stackalloc byte[PayloadBytes];
@@ -30,7 +30,9 @@ internal readonly record struct LogStartFile(Offset Promised, Offset Told)
         FramedFile.Replace(directory, FileName, FileKind.LogStart, payload);
     }
 
-    /// <summary>An unclean election took back records below the promise: nothing is known of what will stand there. The caller syncs the directory.</summary>
+    /// <summary>
+    /// Deletes the file after an unclean election has truncated below the promised start. The caller syncs the directory.
+    /// </summary>
     public static void Forget(LogFolder directory) => directory.Delete(FileName);
 
     private static Offset Read(ReadOnlySpan<byte> bytes) => Offset.Max(Offset.Zero, new Offset(BinaryPrimitives.ReadInt64BigEndian(bytes)));

@@ -5,13 +5,16 @@ using GoQueue.Storage.Segments;
 namespace GoQueue.Storage.Files;
 
 /// <summary>
-/// Snapshots of the partition's fold, one framed file per snapshot, named by the offset up to which the log is folded in. Only the newest few
-/// are kept, and the newest that no truncation takes back; one above the end of the log would speak of records that no longer exist, so truncation and recovery
-/// delete it.
+/// Stores partition state snapshots, one framed file each, named by the offset up to which the log was applied. Keeps the newest few and
+/// the newest committed one, which no truncation removes. Truncation and recovery delete snapshots beyond the log end, because their
+/// records no longer exist.
 /// </summary>
 internal static class StateFiles
 {
-    /// <param name="committed">The newest snapshot at or below stays, however many are newer: what retention removed is in no other that is sure to stay.</param>
+    /// <param name="committed">
+    /// The newest snapshot at or below this offset is always kept. It is the only one sure to preserve the state of records that retention
+    /// removed.
+    /// </param>
     public static void Write(LogFolder directory, Offset at, ReadOnlySpan<byte> state, int keep, Offset committed)
     {
         FramedFile.Replace(directory, SegmentName.Of(at, SegmentName.State), FileKind.State, state);
@@ -55,7 +58,7 @@ internal static class StateFiles
         return false;
     }
 
-    /// <summary>The caller syncs the directory.</summary>
+    /// <summary>Deletes the snapshots above the offset. The caller syncs the directory.</summary>
     public static void DeleteAbove(LogFolder directory, Offset end)
     {
         foreach (Offset at in Find(directory))

@@ -4,7 +4,10 @@ using GoQueue.Storage.Files;
 
 namespace GoQueue.Storage.Pending;
 
-/// <summary>A file of pending entries on its way from another replica into the directory of a log that is about to begin. Disposed before it is complete it removes its file.</summary>
+/// <summary>
+/// Receives a pending file from another replica into the directory of a log that is about to be created. Disposal deletes an incomplete
+/// file.
+/// </summary>
 public sealed class IncomingPendingFile : IDisposable
 {
     private readonly LogFolder directory;
@@ -12,7 +15,7 @@ public sealed class IncomingPendingFile : IDisposable
     private readonly string temporary;
     private readonly ILogFile file;
 
-    /// <exception cref="DiskFullException">No room.</exception>
+    /// <exception cref="DiskFullException">The disk is full.</exception>
     public IncomingPendingFile(ILogDirectory directory, LogIdentity identity, in PendingFileDescription described)
     {
         this.directory = new LogFolder(directory, identity);
@@ -22,10 +25,10 @@ public sealed class IncomingPendingFile : IDisposable
         file = directory.Create(temporary);
     }
 
-    /// <summary>Bytes that are there; the next part begins there.</summary>
+    /// <summary>The number of bytes received, which is where the next chunk starts.</summary>
     public long Position { get; private set; }
 
-    /// <summary>Whether it came at an earlier time.</summary>
+    /// <summary>Returns true if an identical file was received earlier.</summary>
     public static bool IsThere(ILogDirectory directory, LogIdentity identity, in PendingFileDescription described) =>
         directory.Exists(described.Name.ToString()) && PendingFile.Open(new LogFolder(directory, identity), described.Name).Description == described;
 
@@ -35,12 +38,15 @@ public sealed class IncomingPendingFile : IDisposable
         Position += part.Length;
     }
 
-    /// <summary>Reads all of it back; durable under its name when it is what was described. False: give it up.</summary>
+    /// <summary>
+    /// Verifies the whole file against its description and makes it durable under its final name. If it returns false, abandon the
+    /// transfer.
+    /// </summary>
     public bool TryComplete()
     {
         file.Flush();
         file.Dispose();
-        directory.Rename(temporary, described.Name.ToString()); // whose name is in its checksum
+        directory.Rename(temporary, described.Name.ToString()); // Rename first, because the checksum covers the file name.
         PendingFile received = PendingFile.Open(directory, described.Name);
         bool isSound = received.Description == described && received.IsSound();
         if (!isSound)

@@ -11,18 +11,22 @@ using Microsoft.Win32.SafeHandles;
 namespace GoQueue.Storage.Pending;
 
 /// <summary>
-/// A Bloom filter in blocks of 32 bytes: each key sets one bit in each of the eight words of one block, so asking costs one look into the memory. With 24 bits for each key, one key in some thousands that
-/// is not there seems to be. Keys are hashes already.
+/// A blocked Bloom filter for keys that are already hashes. Each key sets one bit in each of the eight words of a 32-byte block, so a
+/// lookup needs one memory access. At 24 bits per key, the false positive rate is one in several thousand.
 /// </summary>
 /// <remarks>
-/// Its memory is not of the managed heap, so that large ones can have large pages. Every key is somewhere else in it: with small pages the processor spent more time on finding the memory of a block than on the block.
-/// Whoever is done with a filter that others may still ask leaves it to the collector.
+/// Uses unmanaged memory so that large filters can use huge pages. Access is random, and with small pages the CPU spent more time on
+/// address translation than on the block itself.
+/// Do not dispose a filter that other threads may still query; leave it to the garbage collector.
 /// </remarks>
 internal sealed unsafe class KeyFilter : IDisposable
 {
     public const int BlockBytes = 32;
 
-    /// <summary>Of a filter of many files, all of which are read for a key that only seems to be there: with 32 bits for each, that is five times as rare.</summary>
+    /// <summary>
+    /// The keys per huge page in a filter that covers many files. A false positive reads all of them, so it uses 32 bits per key, which
+    /// makes that five times rarer.
+    /// </summary>
     public const int KeysPerPage = PageBytes * 8 / 32;
 
     private const int WordsPerBlock = 8;
@@ -30,23 +34,23 @@ internal sealed unsafe class KeyFilter : IDisposable
     private const int MaxBytes = 1 << 30;
     private const int PageBytes = 2 << 20;
 
-    /// <summary>So many keys before one is added, the processor is told where.</summary>
+    /// <summary>The prefetch distance, in keys.</summary>
     private const int PrefetchedKeys = 16;
 
-    /// <summary>Bytes that are turned into their order on the disk at once.</summary>
+    /// <summary>The size of the buffer for converting to the on-disk byte order.</summary>
     private const int WrittenAtOnce = 1 << 14;
 
-    /// <summary>Odd numbers that draw eight bits from one hash, as in Apache Parquet.</summary>
+    /// <summary>Odd multipliers that derive eight bit positions from one hash, as in Apache Parquet.</summary>
     private static readonly uint[] Salts = [0x47b6137b, 0x44974d91, 0x8824ad5b, 0xa2b7289d, 0x705495c7, 0x2df1424b, 0x9efc4947, 0x5c6bfb31];
 
     private static readonly Vector256<uint> SaltVector = Vector256.Create(Salts);
 
-    /// <summary>Of no keys in particular: rules nothing out.</summary>
+    /// <summary>A filter that matches every key.</summary>
     public static readonly KeyFilter Everything = new(0);
 
     private readonly int length;
     private readonly Memory memory;
-    private readonly uint* words; // so many; good as long as this object is alive
+    private readonly uint* words; // Points to length words; valid while this object is alive.
 
     private KeyFilter(int length)
     {
@@ -55,16 +59,16 @@ internal sealed unsafe class KeyFilter : IDisposable
         words = (uint*)memory.DangerousGetHandle();
     }
 
-    /// <summary>As it is stored.</summary>
+    /// <summary>The stored size.</summary>
     public int SizeBytes => length * sizeof(uint);
 
-    /// <summary>An empty one with room for so many keys.</summary>
+    /// <summary>Creates an empty filter sized for the given number of keys.</summary>
     public static KeyFilter For(long keys) => new((int)Math.Clamp(((keys * BitsPerKey / 8) + BlockBytes - 1) / BlockBytes, 1, MaxBytes / BlockBytes) * WordsPerBlock);
 
-    /// <summary>An empty one of so many large pages.</summary>
+    /// <summary>Creates an empty filter of the given number of huge pages.</summary>
     public static KeyFilter OfPages(long pages) => new((int)Math.Min(pages * PageBytes, MaxBytes) / sizeof(uint));
 
-    /// <param name="bytes">Whole blocks. Of none: <see cref="Everything"/>.</param>
+    /// <param name="bytes">Whole blocks. Empty input yields a filter equivalent to <see cref="Everything"/>.</param>
     public static KeyFilter Read(ReadOnlySpan<byte> bytes)
     {
         KeyFilter read = new(bytes.Length / sizeof(uint));
@@ -76,7 +80,7 @@ internal sealed unsafe class KeyFilter : IDisposable
         return read;
     }
 
-    /// <summary>Stores the words, big-endian; answers their CRC-32C.</summary>
+    /// <summary>Writes the words in big-endian order and returns their CRC-32C.</summary>
     public uint Write(ILogFile file, long position)
     {
         byte[] bytes = ArrayPool<byte>.Shared.Rent(WrittenAtOnce);
@@ -99,7 +103,7 @@ internal sealed unsafe class KeyFilter : IDisposable
         return checksum;
     }
 
-    /// <summary>Nobody asks it any more.</summary>
+    /// <summary>Frees the memory. No thread may query the filter afterwards.</summary>
     public void Dispose() => memory.Dispose();
 
     public void Add(ReadOnlySpan<long> hashes)
@@ -132,7 +136,7 @@ internal sealed unsafe class KeyFilter : IDisposable
         }
     }
 
-    /// <summary>Marks those of many that may be there.</summary>
+    /// <summary>Sets the mark of each hash that may be present.</summary>
     public void MayHold(ReadOnlySpan<long> hashes, Span<bool> marks)
     {
         for (int i = 0; i < hashes.Length; i++)
@@ -162,7 +166,7 @@ internal sealed unsafe class KeyFilter : IDisposable
             return true;
         }
 
-        // All eight words at once, without a branch for each: it is asked for every new id, of every file.
+        // Test all eight words without branching: this runs for every new id and every file.
         uint* block = words + BlockOf(hash);
         if (Avx2.IsSupported)
         {
@@ -187,7 +191,7 @@ internal sealed unsafe class KeyFilter : IDisposable
 
     private static uint BitOf(long hash, int word) => 1u << (int)((uint)hash * Salts[word] >> 27);
 
-    /// <summary>Zeros, in large pages when they fill one.</summary>
+    /// <summary>Zeroed native memory, backed by huge pages if it fills at least one.</summary>
     private sealed class Memory : SafeHandleZeroOrMinusOneIsInvalid
     {
         public Memory(nuint bytes)

@@ -7,11 +7,11 @@ using GoQueue.Storage.Files;
 
 namespace GoQueue.Storage.Pending;
 
-/// <summary>A sorted file that never changes. Of its content only the list of blocks is in memory; the file is opened by whoever reads it. Any thread.</summary>
+/// <summary>An immutable sorted file. Only its block index is in memory; each reader opens the file itself. Thread-safe.</summary>
 internal sealed class PendingFile
 {
     private readonly LogFolder directory;
-    private readonly PendingBlock[]? blocks; // null: damaged
+    private readonly PendingBlock[]? blocks; // Null if the file is corrupt.
     private readonly PendingHeader header;
     private Peek? peek;
 
@@ -27,7 +27,7 @@ internal sealed class PendingFile
         Description = new PendingFileDescription(name.Part, name.First, name.Last, sizeBytes, header.Checksum);
     }
 
-    /// <summary>For another replica.</summary>
+    /// <summary>Identifies the file to another replica.</summary>
     public PendingFileDescription Description { get; }
 
     public PendingFileName Name { get; }
@@ -39,8 +39,8 @@ internal sealed class PendingFile
     /// <summary>The highest key.</summary>
     public PendingKey Last { get; }
 
-    /// <summary>One that is not what was written is there all the same: whoever reads it is told.</summary>
-    /// <exception cref="NewerFormatException">It is of a later version.</exception>
+    /// <summary>Opens a file. A corrupt file opens successfully, but reading it throws.</summary>
+    /// <exception cref="NewerFormatException">The file has a newer format version.</exception>
     public static PendingFile Open(LogFolder directory, PendingFileName name)
     {
         string path = $"{directory.Path}/{name}";
@@ -59,9 +59,9 @@ internal sealed class PendingFile
         return new PendingFile(directory, name, file.Length, blocks is null ? new PendingHeader(1, PendingKey.Highest, 0, 0) : header, blocks);
     }
 
-    /// <summary>Entries behind a key, in order.</summary>
-    /// <exception cref="FileNotFoundException">Another file has taken its place.</exception>
-    /// <exception cref="DamagedPendingException">A block is not what was written.</exception>
+    /// <summary>Returns the entries after a key, in order.</summary>
+    /// <exception cref="FileNotFoundException">The file has been replaced by a merge.</exception>
+    /// <exception cref="DamagedPendingException">A block is corrupt.</exception>
     public IEnumerable<PendingEntry> ReadAfter(PendingKey after)
     {
         PendingBlock[] sound = SoundBlocks();
@@ -85,9 +85,9 @@ internal sealed class PendingFile
         }
     }
 
-    /// <summary>The value under a key; null when it is not here.</summary>
-    /// <exception cref="FileNotFoundException">Another file has taken its place.</exception>
-    /// <exception cref="DamagedPendingException">The block is not what was written.</exception>
+    /// <summary>Returns the value for a key; null if the file does not contain it.</summary>
+    /// <exception cref="FileNotFoundException">The file has been replaced by a merge.</exception>
+    /// <exception cref="DamagedPendingException">The block is corrupt.</exception>
     public ReadOnlyMemory<byte>? Find(PendingKey key)
     {
         PendingBlock[] sound = SoundBlocks();
@@ -97,7 +97,7 @@ internal sealed class PendingFile
             return null;
         }
 
-        byte[] buffer = ArrayPool<byte>.Shared.Rent(sound[index].Length); // most are read for nothing
+        byte[] buffer = ArrayPool<byte>.Shared.Rent(sound[index].Length); // Pooled, because most lookups miss.
         try
         {
             using ILogFile file = directory.Open(Name.ToString(), writable: false);
@@ -109,7 +109,7 @@ internal sealed class PendingFile
         }
     }
 
-    /// <summary>The key that follows another one. Remembered, so that asking again costs nothing while nothing changes.</summary>
+    /// <summary>Returns the first key after the given one. The result is cached for repeated calls.</summary>
     public PendingKey? FirstAfter(PendingKey after)
     {
         Peek? known = Volatile.Read(ref peek);
@@ -129,7 +129,7 @@ internal sealed class PendingFile
         return known.First;
     }
 
-    /// <summary>Whether everything in it is what was written. Reads it all.</summary>
+    /// <summary>Reads the whole file and returns true if it is intact.</summary>
     public bool IsSound()
     {
         try
@@ -142,9 +142,9 @@ internal sealed class PendingFile
         }
     }
 
-    /// <summary>Says of most keys that are not here that they are not.</summary>
-    /// <exception cref="FileNotFoundException">Another file has taken its place.</exception>
-    /// <exception cref="DamagedPendingException">It is not what was written.</exception>
+    /// <summary>Reads the file's Bloom filter.</summary>
+    /// <exception cref="FileNotFoundException">The file has been replaced by a merge.</exception>
+    /// <exception cref="DamagedPendingException">The file is corrupt.</exception>
     public KeyFilter ReadFilter()
     {
         SoundBlocks();
@@ -169,7 +169,7 @@ internal sealed class PendingFile
 
     private DamagedPendingException NotWritten(in PendingBlock block) => new($"{directory.Path}/{Name}", $"the block at {block.Position} is corrupt");
 
-    /// <summary>The last block that begins at or before the key; -1 when all begin behind it.</summary>
+    /// <summary>Returns the last block that starts at or before the key; -1 if all start after it.</summary>
     private static int FindBlock(PendingBlock[] blocks, PendingKey key)
     {
         int low = 0;

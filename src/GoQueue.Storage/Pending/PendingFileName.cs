@@ -2,7 +2,10 @@ using System.Globalization;
 
 namespace GoQueue.Storage.Pending;
 
-/// <summary>Whose entries a file holds: <c>{part}-{first}-{last}.pending</c>, the last two being the sealed entries that are in it, ten digits each.</summary>
+/// <summary>
+/// The name of a pending file: <c>{part}-{first}-{last}.pending</c>, with the state component and the first and last seal numbers, of ten
+/// digits each.
+/// </summary>
 internal readonly record struct PendingFileName(short Part, long First, long Last)
 {
     private const string Suffix = ".pending";

@@ -8,16 +8,16 @@ using GoQueue.Storage.Files;
 
 namespace GoQueue.Storage.Pending;
 
-/// <summary>Writes sorted entries into a file that has its name only when it is whole and durable.</summary>
+/// <summary>Writes sorted entries to a file, which gets its final name only when it is complete and durable.</summary>
 internal sealed class PendingFileWriter : IDisposable
 {
-    /// <summary>Larger ones make the list of blocks shorter, which is in memory: 24 bytes for each.</summary>
+    /// <summary>The default block size. Larger blocks shrink the in-memory block index, which needs 24 bytes per block.</summary>
     private const int BlockBytes = 64 << 10;
 
-    /// <summary>Where single keys are looked for: a block is read as a whole for one.</summary>
+    /// <summary>The block size for files with point lookups, each of which reads a whole block.</summary>
     private const int SearchedBlockBytes = 4 << 10;
 
-    /// <summary>Small blocks are gathered: each write costs a call of the system.</summary>
+    /// <summary>The write buffer size. Small blocks are combined to save system calls.</summary>
     private const int WrittenAtOnce = 64 << 10;
 
     private readonly LogFolder directory;
@@ -34,13 +34,13 @@ internal sealed class PendingFileWriter : IDisposable
     private PendingKey firstOfBlock;
     private PendingKey last = PendingKey.Lowest;
     private long position = PendingLayout.HeaderSize;
-    private int firstEntryBytes; // of the block
+    private int firstEntryBytes; // The size of the current block's first entry.
     private long count;
     private int blockCount;
 
-    /// <param name="filtered">At most so many entries will be there, and readers look for single keys; 0 when they do not.</param>
-    /// <param name="others">Takes the keys too.</param>
-    /// <exception cref="DiskFullException">No room; nothing is left behind.</exception>
+    /// <param name="filtered">The maximum number of entries, used to size the Bloom filter; 0 for a file without point lookups.</param>
+    /// <param name="others">An additional filter that also receives the keys.</param>
+    /// <exception cref="DiskFullException">The disk is full. No file remains.</exception>
     public PendingFileWriter(LogFolder directory, PendingFileName name, long filtered, KeyFilter? others = null)
     {
         this.others = others;
@@ -53,7 +53,7 @@ internal sealed class PendingFileWriter : IDisposable
         file = directory.Create(temporary);
     }
 
-    /// <summary>Keys rise from call to call.</summary>
+    /// <summary>Adds an entry. Keys must be strictly increasing.</summary>
     public void Add(in PendingEntry entry)
     {
         Invariant.Check(count == 0 || entry.Key > last, "pending entries are written in order");
@@ -77,7 +77,7 @@ internal sealed class PendingFileWriter : IDisposable
         }
     }
 
-    /// <summary>Durable, under its own name, when it returns.</summary>
+    /// <summary>Makes the file durable under its final name.</summary>
     public PendingFile Finish()
     {
         EndBlock();
@@ -95,7 +95,7 @@ internal sealed class PendingFileWriter : IDisposable
         return PendingFile.Open(directory, name);
     }
 
-    /// <summary>Removes what was not finished.</summary>
+    /// <summary>Deletes the file if it was not finished.</summary>
     public void Dispose()
     {
         filter?.Dispose();
@@ -134,7 +134,10 @@ internal sealed class PendingFileWriter : IDisposable
         }
     }
 
-    /// <summary>Behind the blocks that wait. What is read in order holds messages; what is searched holds hashes, in entries of one size.</summary>
+    /// <summary>
+    /// Compresses a block into the write buffer. Sequentially read files hold messages and use Snappy. Files with point lookups hold
+    /// fixed-size hash entries and use packed rows.
+    /// </summary>
     private ReadOnlySpan<byte> Shrink(ReadOnlySpan<byte> entries)
     {
         Span<byte> room = waiting.GetSpan(filter is null ? SnappyBlock.MaxLength(entries.Length) : PackedRows.MaxLength(entries.Length));

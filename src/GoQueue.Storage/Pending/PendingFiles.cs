@@ -5,30 +5,33 @@ using GoQueue.Storage.Files;
 namespace GoQueue.Storage.Pending;
 
 /// <summary>
-/// The entries of one part of the fold that are pending for long, in sorted files beside the segments. Each seal of the part becomes a file; eight neighbours become one, eight of those again one, and so on,
-/// so that n seals are in about 7 log8(n) files. Where single keys are looked for, it takes 64.
+/// Stores the long-pending entries of one state component in sorted files in the log directory. Each seal produces a file. Every eight
+/// adjacent files of a tier are merged, so n seals occupy about 7 log8(n) files. With point lookups, the merge factor is 64.
 /// </summary>
 /// <remarks>
-/// What makes it safe: a file has its name only when it is durable, and the state that counts on it is saved after that. Files are joined or deleted only as far as
-/// every snapshot that may be loaded again counts on them (<see cref="Tidy"/>); those beyond the one that is loaded are written again while the log is replayed
-/// (<see cref="KeepUpTo"/>).
+/// A file gets its name only when it is durable, and the state that depends on it is saved afterwards. Files are merged or deleted only up
+/// to the seal that every loadable snapshot includes (<see cref="Tidy"/>). Files newer than the loaded snapshot are rewritten during log
+/// replay (<see cref="KeepUpTo"/>).
 /// </remarks>
 public sealed class PendingFiles : IDisposable
 {
     private const int FilesPerMerge = 8;
 
-    /// <summary>Where single keys are looked for, nobody reads all files in order: copying entries costs more than having more files, and most are gone with their window before they are copied.</summary>
+    /// <summary>
+    /// The merge factor with point lookups. No reader scans all files, so merging costs more than keeping more files, and most entries
+    /// expire before they are merged.
+    /// </summary>
     private const int SearchedFilesPerMerge = 64;
 
     private readonly LogFolder directory;
     private readonly short part;
     private readonly bool isSearched;
     private readonly Lock tidying = new();
-    private readonly Lock gate = new(); // of changes of the list
-    private readonly PendingFilters filters; // for parts whose keys are looked for
+    private readonly Lock gate = new(); // Guards changes to the file list.
+    private readonly PendingFilters filters; // Used only with point lookups.
     private volatile PendingFile[] files; // the oldest first
-    private PendingMerging? merging; // under tidying
-    private bool isClosed; // under tidying
+    private PendingMerging? merging; // Guarded by tidying.
+    private bool isClosed; // Guarded by tidying.
     private long lastSeal;
 
     internal PendingFiles(LogFolder directory, short part, bool isSearched)
@@ -41,16 +44,16 @@ public sealed class PendingFiles : IDisposable
         lastSeal = files.Length == 0 ? 0 : files[^1].Name.Last;
     }
 
-    /// <summary>Bytes of all files. Any thread.</summary>
+    /// <summary>The total size of all files. Thread-safe.</summary>
     public long SizeBytes => files.Sum(static file => file.SizeBytes);
 
     public int Count => files.Length;
 
-    /// <summary>The last seal that is in a file, or was. Any thread.</summary>
+    /// <summary>The number of the last seal written, even if its file has been deleted. Thread-safe.</summary>
     public long LastSeal => Volatile.Read(ref lastSeal);
 
-    /// <summary>One writer at a time: durable when it returns.</summary>
-    /// <exception cref="DiskFullException">No room; nothing has changed.</exception>
+    /// <summary>Durably writes one seal. One writer at a time.</summary>
+    /// <exception cref="DiskFullException">The disk is full. Nothing changed.</exception>
     public void Write(SealedEntries entries)
     {
         KeyFilter? filter = isSearched ? filters.Begin(entries) : null;
@@ -74,7 +77,9 @@ public sealed class PendingFiles : IDisposable
         Volatile.Write(ref lastSeal, entries.Number);
     }
 
-    /// <summary>Writer only: the state was loaded as it was after so many seals. What came later is made again from the log.</summary>
+    /// <summary>
+    /// Deletes the files newer than the loaded snapshot, which covers the given number of seals. Log replay re-creates them. Writer only.
+    /// </summary>
     public void KeepUpTo(long seals)
     {
         Volatile.Write(ref lastSeal, seals);
@@ -92,10 +97,13 @@ public sealed class PendingFiles : IDisposable
     }
 
     /// <summary>
-    /// Reads the entries behind one key and up to another, in order, marks of removal included. Any thread. <paramref name="use"/> is called again when files were joined under it.
+    /// Reads the entries after one key and up to another, in order, including tombstones. <paramref name="use"/> is called again if files
+    /// are merged during the read. Thread-safe.
     /// </summary>
-    /// <param name="limits">What is left behind where that depends on when it was sealed; else <paramref name="after"/> says it.</param>
-    /// <exception cref="DamagedPendingException">A file does not hold what was written.</exception>
+    /// <param name="limits">
+    /// Identifies obsolete entries when that depends on their seal. Otherwise <paramref name="after"/> alone excludes them.
+    /// </param>
+    /// <exception cref="DamagedPendingException">A file is corrupt.</exception>
     public T Read<T>(PendingKey after, PendingKey upTo, Func<IEnumerable<PendingEntry>, T> use, PendingLimits? limits = null)
     {
         while (true)
@@ -107,37 +115,46 @@ public sealed class PendingFiles : IDisposable
             }
             catch (FileNotFoundException)
             {
-                // another file holds its entries now
+                // The file was merged into another; retry.
             }
         }
     }
 
-    /// <summary>The lowest key behind another one, removed ones included; null when there is none. Any thread; costs a read only when the answer changes.</summary>
-    /// <param name="after">Not it itself.</param>
-    /// <param name="limits">Of a part whose entries leave in their order: when it has gone back, files may hold some behind the key that have left.</param>
-    /// <exception cref="DamagedPendingException">A file does not hold what was written.</exception>
+    /// <summary>
+    /// Returns the lowest key after the given one, including tombstones, or null. Reads from disk only when the result changes.
+    /// Thread-safe.
+    /// </summary>
+    /// <param name="after">The exclusive lower bound.</param>
+    /// <param name="limits">
+    /// For a component that removes entries in key order. If its limit has moved back, older files may hold obsolete entries after the key.
+    /// </param>
+    /// <exception cref="DamagedPendingException">A file is corrupt.</exception>
     public PendingKey? FirstAfter(PendingKey after, PendingLimits? limits = null)
     {
         while (true)
         {
             try
             {
-                return files.Select(file => file.FirstAfter(limits is { DifferBySeal: true } && limits.Of(file.Name.Last) is var limit && limit > after ? limit : after)).Min(); // of nothing, or of nulls: null
+                // Null if there are no files or no keys.
+                return files.Select(file => file.FirstAfter(limits is { DifferBySeal: true } && limits.Of(file.Name.Last) is var limit && limit > after ? limit : after)).Min();
             }
             catch (FileNotFoundException)
             {
-                // as above
+                // The file was merged into another; retry.
             }
         }
     }
 
-    /// <summary>False when surely no file has a key with this second number. Costs few looks into the memory. Any thread; for parts whose keys are looked for.</summary>
-    /// <exception cref="DamagedPendingException">A file does not hold what was written.</exception>
+    /// <summary>
+    /// Returns false if no file can contain a key with this second number. Needs only a few memory accesses. For components with point
+    /// lookups. Thread-safe.
+    /// </summary>
+    /// <exception cref="DamagedPendingException">A file is corrupt.</exception>
     public bool MayHold(long second) => files.Length > 0 && filters.MayHold(second);
 
-    /// <summary>As the other, of many keys at once, which costs less for each.</summary>
-    /// <param name="marks">Set for those that a file may have; the others stay as they are.</param>
-    /// <exception cref="DamagedPendingException">A file does not hold what was written.</exception>
+    /// <summary>Checks many keys against the filters, at a lower cost per key.</summary>
+    /// <param name="marks">Set to true for keys that a file may contain; otherwise unchanged.</param>
+    /// <exception cref="DamagedPendingException">A file is corrupt.</exception>
     public void MayHold(ReadOnlySpan<long> seconds, Span<bool> marks)
     {
         if (files.Length > 0)
@@ -146,9 +163,9 @@ public sealed class PendingFiles : IDisposable
         }
     }
 
-    /// <summary>The value under the first of several keys that is there. Any thread.</summary>
-    /// <param name="keys">All with the same second number.</param>
-    /// <exception cref="DamagedPendingException">A file does not hold what was written.</exception>
+    /// <summary>Returns the value of the first key that exists. Thread-safe.</summary>
+    /// <param name="keys">Keys that all have the same second number.</param>
+    /// <exception cref="DamagedPendingException">A file is corrupt.</exception>
     public ReadOnlyMemory<byte>? Find(IReadOnlyList<PendingKey> keys)
     {
         while (true)
@@ -160,19 +177,22 @@ public sealed class PendingFiles : IDisposable
             }
             catch (FileNotFoundException)
             {
-                // as above
+                // The file was merged into another; retry.
             }
         }
     }
 
-    /// <summary>The files that hold what the first seals sealed, for a replica that begins with a snapshot made then. Null when some of them were joined with later ones since. Any thread.</summary>
+    /// <summary>
+    /// Describes the files up to the given seal, for a replica that starts from a snapshot at that seal. Returns null if any has since been
+    /// merged with later seals. Thread-safe.
+    /// </summary>
     public IReadOnlyList<PendingFileDescription>? Describe(long seals)
     {
         PendingFile[] now = files;
         return Array.Exists(now, file => file.Name.First <= seals && file.Name.Last > seals) ? null : [.. now.Where(file => file.Name.Last <= seals).Select(static file => file.Description)];
     }
 
-    /// <summary>Bytes of a file as they are on the disk. False when there is no such file any more. Any thread.</summary>
+    /// <summary>Reads a file's raw bytes. Returns false if the file no longer exists. Thread-safe.</summary>
     public bool TryReadBytes(in PendingFileDescription described, long position, Span<byte> target)
     {
         try
@@ -186,13 +206,11 @@ public sealed class PendingFiles : IDisposable
         }
     }
 
-    /// <summary>
-    /// Does some work on files that are to be joined or deleted. One thread at a time, beside the writer.
-    /// </summary>
-    /// <param name="seals">Every snapshot that may be loaded again was made after at least so many seals.</param>
-    /// <param name="limits">Of entries that such a snapshot has left behind.</param>
+    /// <summary>Performs one step of merging or deleting files. Runs on one thread at a time, concurrently with the writer.</summary>
+    /// <param name="seals">The number of seals that every loadable snapshot includes.</param>
+    /// <param name="limits">Identifies the entries that are obsolete in those snapshots.</param>
     /// <returns>Whether there is more to do.</returns>
-    /// <exception cref="DiskFullException">No room; the files are as they were.</exception>
+    /// <exception cref="DiskFullException">The disk is full. The files are unchanged.</exception>
     public bool Tidy(long seals, PendingLimits limits, long budgetBytes)
     {
         lock (tidying)
@@ -226,7 +244,7 @@ public sealed class PendingFiles : IDisposable
         }
     }
 
-    /// <summary>Ends what is under way; the files stay.</summary>
+    /// <summary>Abandons any merge in progress. Existing files remain.</summary>
     public void Dispose()
     {
         lock (tidying)
@@ -269,7 +287,10 @@ public sealed class PendingFiles : IDisposable
         merging = null;
     }
 
-    /// <summary>The new file is durable; if one of the old ones comes back after a crash, it is known by its name to be in the new one.</summary>
+    /// <summary>
+    /// Replaces files with their durable merged file. If an old file reappears after a crash, its name shows that the merged file covers
+    /// it.
+    /// </summary>
     private void Replace(IReadOnlyList<PendingFile> old, PendingFile? joined)
     {
         lock (gate)
@@ -294,7 +315,7 @@ public sealed class PendingFiles : IDisposable
             directory.Delete(file.Name.ToString());
         }
 
-        directory.Sync(); // before anything relies on their absence, the deletion of the file that covers them included
+        directory.Sync(); // Must be durable before anything relies on the deletions, including deleting the merged file.
     }
 
     private PendingFile[] Find()

@@ -5,17 +5,18 @@ using GoQueue.Storage.Files;
 namespace GoQueue.Storage.Pending;
 
 /// <summary>
-/// Says of most keys that no file has them, at the price of one look into the memory for each filter. Files are many and small before they are joined, so what is written goes into filters that hold more and more of
-/// them; joining files changes nothing here. Nothing is in memory before somebody asks: followers do not.
+/// Bloom filters over a component's pending files; a lookup costs one memory access per filter. Unmerged files are many and small, so new
+/// keys go into shared filters of growing size, which merges do not affect. Filters are loaded on the first lookup, so followers never hold
+/// them in memory.
 /// </summary>
-/// <param name="files">Those that there are now.</param>
+/// <param name="files">Returns the current files.</param>
 internal sealed class PendingFilters(Func<PendingFile[]> files)
 {
-    private readonly Lock gate = new(); // of changes
-    private volatile Part[]? parts; // null before the first question
+    private readonly Lock gate = new(); // Guards changes.
+    private volatile Part[]? parts; // Null until the first lookup.
 
-    /// <summary>False when surely no file has a key with this second number. Any thread.</summary>
-    /// <exception cref="DamagedPendingException">A filter is not what was written: thrown once, then that file may hold everything.</exception>
+    /// <summary>Returns false if no file can contain a key with this second number. Thread-safe.</summary>
+    /// <exception cref="DamagedPendingException">A filter is corrupt. Thrown once; afterwards that file matches every key.</exception>
     public bool MayHold(long second)
     {
         foreach (Part part in parts ?? Read())
@@ -29,7 +30,10 @@ internal sealed class PendingFilters(Func<PendingFile[]> files)
         return false;
     }
 
-    /// <summary>False when surely no file with these seals has such a key. Most keys that only seem to be there are so in one filter, and few files have to be read for them.</summary>
+    /// <summary>
+    /// Returns false if no file in this range of seals can contain the key. A false positive usually occurs in only one filter, so few
+    /// files need to be read.
+    /// </summary>
     public bool MayHold(long second, long firstSeal, long lastSeal)
     {
         foreach (Part part in parts ?? Read())
@@ -43,8 +47,8 @@ internal sealed class PendingFilters(Func<PendingFile[]> files)
         return false;
     }
 
-    /// <summary>As the other, of many keys: marks those that a file may have.</summary>
-    /// <exception cref="DamagedPendingException">As there.</exception>
+    /// <summary>Sets the mark of each key that a file may contain.</summary>
+    /// <exception cref="DamagedPendingException">A filter is corrupt. Thrown once; afterwards that file matches every key.</exception>
     public void MayHold(ReadOnlySpan<long> seconds, Span<bool> marks)
     {
         foreach (Part part in parts ?? Read())
@@ -53,7 +57,7 @@ internal sealed class PendingFilters(Func<PendingFile[]> files)
         }
     }
 
-    /// <summary>A file is about to be written: the filter that takes its keys. Null while nobody has asked.</summary>
+    /// <summary>Returns the filter for the keys of a file that is about to be written. Null before the first lookup.</summary>
     public KeyFilter? Begin(SealedEntries entries)
     {
         lock (gate)
@@ -65,7 +69,8 @@ internal sealed class PendingFilters(Func<PendingFile[]> files)
 
             if (known.Length == 0 || known[^1].Room < entries.Entries.Count)
             {
-                long pages = PagesFor(Math.Max(entries.Entries.Count, known.Sum(static part => part.Count) / 2)); // half as many as all before it: there are few to ask, and little memory waits for keys
+                // Half the size of all earlier filters together, which keeps both their number and unused memory small.
+                long pages = PagesFor(Math.Max(entries.Entries.Count, known.Sum(static part => part.Count) / 2));
                 known = [.. known, new Part(KeyFilter.OfPages(pages)) { Room = pages * KeyFilter.KeysPerPage, FirstSeal = entries.Number }];
             }
 
@@ -78,8 +83,11 @@ internal sealed class PendingFilters(Func<PendingFile[]> files)
         }
     }
 
-    /// <summary>The file is written and in the list of files. Before it was, somebody may have asked for the first time, or the filter was forgotten with all older files: then its keys are added now.</summary>
-    /// <param name="filter">Of <see cref="Begin"/>.</param>
+    /// <summary>
+    /// Called after the file is written and listed. Adds its keys now if, during the write, the filters were first loaded or its filter was
+    /// dropped along with older files.
+    /// </summary>
+    /// <param name="filter">The result of <see cref="Begin"/>.</param>
     public void End(SealedEntries entries, KeyFilter? filter)
     {
         if (parts is { } known && !Array.Exists(known, part => part.Filter == filter))
@@ -88,7 +96,7 @@ internal sealed class PendingFilters(Func<PendingFile[]> files)
         }
     }
 
-    /// <summary>No file holds seals before this one any more.</summary>
+    /// <summary>Drops the filters that cover only seals before the given one.</summary>
     public void Forget(long firstSeal)
     {
         lock (gate)
@@ -97,7 +105,7 @@ internal sealed class PendingFilters(Func<PendingFile[]> files)
         }
     }
 
-    /// <summary>The files are others.</summary>
+    /// <summary>Drops all filters because the set of files has been replaced.</summary>
     public void Clear()
     {
         lock (gate)
@@ -121,7 +129,7 @@ internal sealed class PendingFilters(Func<PendingFile[]> files)
                 }
                 catch (FileNotFoundException)
                 {
-                    // another file has taken its place
+                    // The file was merged into another; retry.
                 }
             }
 
@@ -138,7 +146,7 @@ internal sealed class PendingFilters(Func<PendingFile[]> files)
         catch (DamagedPendingException one)
         {
             damage ??= one;
-            return KeyFilter.Everything; // the blocks may be sound
+            return KeyFilter.Everything; // The data blocks may still be intact.
         }
     }
 
@@ -148,7 +156,7 @@ internal sealed class PendingFilters(Func<PendingFile[]> files)
 
         public long Count { get; set; }
 
-        /// <summary>So many keys can still be added.</summary>
+        /// <summary>The number of keys that can still be added.</summary>
         public long Room { get; set; }
 
         public long FirstSeal { get; init; }

@@ -6,13 +6,13 @@ using GoQueue.Storage.Files;
 
 namespace GoQueue.Storage.Pending;
 
-/// <summary>The bytes of a file of pending entries (docs/internals/pending-files.md). Reading trusts nothing.</summary>
+/// <summary>The byte layout of pending files (docs/internals/pending-files.md). Readers treat all input as untrusted.</summary>
 internal static class PendingLayout
 {
     public const int HeaderSize = 52;
     public const int BlockSize = 24;
 
-    /// <summary>The newest: its blocks are <see cref="PackedRows"/>. Files without a filter are written in the first.</summary>
+    /// <summary>The newest format version, whose blocks are <see cref="PackedRows"/>. Files without a filter use version 1.</summary>
     public const byte PackedVersion = 2;
 
     private const byte FirstVersion = 1;
@@ -20,8 +20,8 @@ internal static class PendingLayout
     private const int EntryHead = 8 + 8 + 4;
     private const int Removed = -1;
 
-    /// <param name="place">Of <see cref="FramedFile.Place"/>.</param>
-    /// <param name="blocks">The list of blocks as it is stored.</param>
+    /// <param name="place">The checksum seed from <see cref="FramedFile.Place"/>.</param>
+    /// <param name="blocks">The encoded block index.</param>
     public static byte[] WriteHeader(uint place, in PendingHeader header, ReadOnlySpan<byte> blocks)
     {
         ArrayBufferWriter<byte> to = new(HeaderSize);
@@ -41,7 +41,7 @@ internal static class PendingLayout
         return bytes;
     }
 
-    /// <summary>False when these are no such bytes. Its checksum is looked at by <see cref="TryReadBlocks"/>.</summary>
+    /// <summary>Parses a header. Returns false if it is malformed. <see cref="TryReadBlocks"/> verifies its checksum.</summary>
     public static bool TryReadHeader(ReadOnlySpan<byte> bytes, long fileLength, out PendingHeader header, out byte version)
     {
         FieldReader from = new(bytes);
@@ -70,7 +70,9 @@ internal static class PendingLayout
         to.WriteInt64(block.First.Second);
     }
 
-    /// <summary>Null when the checksum of header and list does not match, or they contradict each other.</summary>
+    /// <summary>
+    /// Parses the block index. Returns null if the checksum of the header and index is wrong, or if the two are inconsistent.
+    /// </summary>
     public static PendingBlock[]? TryReadBlocks(uint place, ReadOnlySpan<byte> header, in PendingHeader described, ReadOnlySpan<byte> bytes)
     {
         if (Checksum(place, header, bytes) != described.Checksum)
@@ -105,7 +107,9 @@ internal static class PendingLayout
         to.Advance(EntryHead + value.Length);
     }
 
-    /// <summary>Takes the first entry off a block whose checksum was right; false when it breaks a rule all the same. Its value is a slice of the block.</summary>
+    /// <summary>
+    /// Consumes the first entry of a checksummed block. Returns false if the entry is malformed. The value is a slice of the block.
+    /// </summary>
     public static bool TryTakeEntry(ref ReadOnlyMemory<byte> block, out PendingEntry entry)
     {
         FieldReader from = new(block.Span);
@@ -122,7 +126,7 @@ internal static class PendingLayout
         return true;
     }
 
-    /// <summary>The value under a key, in a block whose checksum was right; null when it is not there. Nothing is copied.</summary>
+    /// <summary>Returns the value for a key in a checksummed block, without copying; null if it is absent.</summary>
     public static ReadOnlyMemory<byte>? Find(ReadOnlyMemory<byte> block, PendingKey key)
     {
         ReadOnlySpan<byte> rest = block.Span;
@@ -146,18 +150,20 @@ internal static class PendingLayout
 }
 
 /// <param name="Last">The highest key.</param>
-/// <param name="BlocksAt">Where the list of blocks begins: behind them.</param>
+/// <param name="BlocksAt">The position of the block index, which follows the blocks.</param>
 internal readonly record struct PendingHeader(long Count, PendingKey Last, long BlocksAt, int BlockCount)
 {
-    /// <summary>Behind the list of blocks; 0 without a filter.</summary>
+    /// <summary>The size of the filter that follows the block index; 0 if there is none.</summary>
     public int FilterBytes { get; init; }
 
     public uint FilterChecksum { get; init; }
 
-    /// <summary>Its blocks are <see cref="PackedRows"/>.</summary>
+    /// <summary>True if the blocks are <see cref="PackedRows"/>.</summary>
     public bool IsPacked { get; init; }
 
-    /// <summary>Of the header and the list of blocks, which has the checksum of each: equal ones mean equal files.</summary>
+    /// <summary>
+    /// The checksum of the header and block index. The index holds each block's checksum, so equal values imply equal files.
+    /// </summary>
     public uint Checksum { get; init; }
 }
 

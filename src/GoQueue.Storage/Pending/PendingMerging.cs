@@ -3,16 +3,16 @@ using GoQueue.Storage.Files;
 
 namespace GoQueue.Storage.Pending;
 
-/// <summary>Neighbouring files on their way into one. What later files removed, and what the part has left behind, is not copied.</summary>
+/// <summary>An incremental merge of adjacent files. Drops obsolete entries and those that later files removed.</summary>
 internal sealed class PendingMerging : IDisposable
 {
     private readonly PendingFileWriter writer;
     private readonly IEnumerator<PendingEntry> entries;
     private readonly bool isOldest;
 
-    /// <param name="sources">By age, the oldest first.</param>
-    /// <param name="isSearched">Readers look for single keys.</param>
-    /// <param name="isOldest">No older file is left in which a mark of removal could mean something.</param>
+    /// <param name="sources">The files to merge, oldest first.</param>
+    /// <param name="isSearched">True if the files serve point lookups.</param>
+    /// <param name="isOldest">True if no older file exists, so that tombstones can be dropped.</param>
     public PendingMerging(LogFolder directory, PendingFileName name, IReadOnlyList<PendingFile> sources, PendingLimits limits, bool isSearched, bool isOldest)
     {
         Sources = sources;
@@ -23,7 +23,7 @@ internal sealed class PendingMerging : IDisposable
 
     public IReadOnlyList<PendingFile> Sources { get; }
 
-    /// <summary>Copies so many bytes. The new file when that was all; else null.</summary>
+    /// <summary>Copies about the given number of bytes. Returns the merged file when done, or else null.</summary>
     public PendingFile? Work(long budgetBytes)
     {
         while (entries.MoveNext())

@@ -8,8 +8,8 @@ namespace GoQueue.Storage.Recovery;
 internal static class AppendPreparation
 {
     /// <summary>
-    /// Brings the indexes of the last segment into memory up to <paramref name="position"/>: what its files have, verified against the batch
-    /// they point to, and the rest from the batch headers.
+    /// Loads the last segment's indexes up to <paramref name="position"/>. Verifies the stored entries against the batch that they point
+    /// to, and rebuilds the rest from batch headers.
     /// </summary>
     public static void Run(Segment segment, long position, PartitionLogOptions options, UnixMillis now)
     {
@@ -27,7 +27,7 @@ internal static class AppendPreparation
             segment.Offsets.CutWhile(_ => false);
         }
 
-        // Time entries behind the last trusted batch may be of a history that a crash took back; a wrong one would hide records.
+        // Time entries after the last trusted batch may describe data lost in a crash. A wrong entry would hide records.
         segment.Times.CutWhile(entry => segment.BaseOffset + entry.Value <= fromOffset && from > 0);
         segment.LargestTimestamp = segment.Times.TryLast(out IndexEntry time) ? new UnixMillis(time.Key) : UnixMillis.None;
         segment.Offsets.CutFile();

@@ -6,7 +6,8 @@ using GoQueue.Storage.Files;
 namespace GoQueue.Storage.Recovery;
 
 /// <summary>
-/// The clean-shutdown marker: the end of the log when it was closed with everything flushed. Present and true to the files, it saves the scan.
+/// The clean-shutdown marker, which stores the end of a log that was closed fully flushed. If it matches the files, recovery skips the
+/// scan.
 /// </summary>
 internal static class CleanMarker
 {
@@ -21,7 +22,7 @@ internal static class CleanMarker
         FramedFile.Replace(directory, FileName, FileKind.CleanShutdown, payload);
     }
 
-    /// <summary>The end at the clean stop; null without a readable marker.</summary>
+    /// <summary>Returns the log end at the clean shutdown; null if there is no readable marker.</summary>
     public static CheckpointEntry? TryRead(LogFolder directory)
     {
         byte[]? payload = FramedFile.TryRead(directory, FileName, FileKind.CleanShutdown);

@@ -3,10 +3,10 @@ using GoQueue.Storage.Segments;
 
 namespace GoQueue.Storage.Recovery;
 
-/// <content>Segments that are not this log's, or of a version that is not read any more (ADR 0016).</content>
+/// <content>Segments that belong to another log or have an unsupported version (ADR 0016).</content>
 internal sealed partial class LogOpener
 {
-    /// <summary>First of all, so that nothing is changed before.</summary>
+    /// <summary>Rejects an unsupported older format. Runs first, so that nothing is modified.</summary>
     private void RefuseOlder()
     {
         foreach (string name in directory.FileNames)
@@ -14,12 +14,15 @@ internal sealed partial class LogOpener
             if (SegmentName.TryParse(name, SegmentName.Log, out _))
             {
                 SegmentHeader.RefuseOlder(directory, name);
-                return; // one program wrote them all
+                return; // One check suffices: the same version wrote all segments.
             }
         }
     }
 
-    /// <summary>Segments without the header that they got before their names are damaged as a whole: nothing in them is scanned, cut or counted.</summary>
+    /// <summary>
+    /// Marks segments without this log's header as entirely corrupt. The header is durable before a segment is named, so a crash cannot
+    /// explain its absence. Such segments are not scanned, truncated or counted.
+    /// </summary>
     private void MarkForeign()
     {
         foreach (Segment segment in segments)
@@ -40,8 +43,9 @@ internal sealed partial class LogOpener
     private static CorruptRange Whole(Segment segment) => new(segment.BaseOffset, segment.End, segment.BaseOffset, 0, segment.Size);
 
     /// <summary>
-    /// The last segment is not this log's. How far its own went is not known: at least to where anything says so, and at least to one record, so that the damage has
-    /// a place and the replica is replaced. A new segment begins behind it.
+    /// Handles a last segment that belongs to another log. The true log end is unknown, so the corrupt range extends to the highest
+    /// recorded end. It covers at least one offset, so that the corruption is reported and the replica is replaced. A new segment starts
+    /// after it.
     /// </summary>
     private Offset SkipForeign(Offset known)
     {

@@ -73,7 +73,7 @@ internal sealed partial class LogOpener
     private RecoveredLog Result(FlushCheckpoint checkpoint, Offset end, bool wasClean, bool hasMarker) => new(
         [.. segments], end, checkpoint, epochs, cleaner, hasMarker, new LogRecovery(wasClean, truncatedBytes, scannedSegments, scannedBytes, corruptRanges));
 
-    /// <summary>Removes what an interrupted replacement or deletion left; all of it was given up before.</summary>
+    /// <summary>Removes the obsolete files left by an interrupted replacement or deletion.</summary>
     private void Sweep()
     {
         foreach (string name in directory.FileNames)
@@ -85,7 +85,7 @@ internal sealed partial class LogOpener
         }
     }
 
-    /// <summary>An index whose segment is gone; a later segment of the same name must not find it.</summary>
+    /// <summary>Returns true for an index without a segment. A later segment with the same name must not use it.</summary>
     private bool IsOrphan(string name) =>
         (SegmentName.TryParse(name, SegmentName.OffsetIndex, out Offset baseOffset) || SegmentName.TryParse(name, SegmentName.TimeIndex, out baseOffset))
         && !directory.Exists(SegmentName.Of(baseOffset, SegmentName.Log));
@@ -106,16 +106,16 @@ internal sealed partial class LogOpener
         }
     }
 
-    /// <summary>Nothing was ever stored, nor room reserved for it.</summary>
+    /// <summary>True if no data was ever written and no space preallocated.</summary>
     private bool IsUntouched => segments.Count == 1 && segments[0].Size == 0 && foreign.Count == 0;
 
-    /// <summary>The marker counts only when the files are as long as it says.</summary>
+    /// <summary>Returns true if the clean-shutdown marker matches the last segment and its length.</summary>
     private bool IsTrue(CheckpointEntry end) =>
         segments.Count > 0 && segments[^1].BaseOffset == end.SegmentBase && segments[^1].Size == end.Position && !foreign.Contains(segments[^1]);
 
     private Offset Recover(FlushCheckpoint checkpoint, bool hasLostEpochs)
     {
-        directory.Delete(CleanMarker.FileName); // untrue; the sync below makes it durable before the log changes
+        directory.Delete(CleanMarker.FileName); // The marker is stale. The sync below makes its deletion durable before the log changes.
         CheckpointEntry from = StartOfScan(checkpoint.Newest);
         Offset end = Scan(from);
         Offset known = checkpoint.Newest?.End ?? Offset.Zero;
@@ -143,8 +143,8 @@ internal sealed partial class LogOpener
     }
 
     /// <summary>
-    /// Data that was flushed is gone from the end. The log keeps its length, so that its offsets never get other content: the hole is marked,
-    /// what is left of the segment stays, and a new segment begins behind the hole.
+    /// Handles flushed data missing from the end of the log. The log keeps its end offset, so that offsets are never reused. The hole is
+    /// marked corrupt, the rest of the segment is kept, and a new segment starts after the hole.
     /// </summary>
     private void SkipLost(Offset end, Offset next)
     {
@@ -159,18 +159,19 @@ internal sealed partial class LogOpener
         segments.Add(Segment.Create(directory, next));
     }
 
-    /// <summary>The checkpoint when it fits the files found, else the start of the first segment.</summary>
+    /// <summary>Returns the checkpoint if it matches the files, or else the start of the first segment.</summary>
     private CheckpointEntry StartOfScan(CheckpointEntry? newest)
     {
         if (newest is CheckpointEntry entry
             && segments.Find(segment => segment.BaseOffset == entry.SegmentBase) is Segment found && (found.Size >= entry.Position || found == segments[^1]))
         {
-            // A last segment that is shorter has lost something: all of it gets verified. Those before it were complete when the checkpoint came into it.
+            // A last segment shorter than the checkpoint has lost data, so verify all of it. Earlier segments were complete when the
+            // checkpoint entered it.
             return found.Size >= entry.Position ? entry : entry with { End = found.BaseOffset, Position = 0 };
         }
 
-        // Without a checkpoint nothing is known to be flushed; with one that points behind the data, something is lost. Both times all
-        // that is there gets verified.
+        // Without a checkpoint, nothing is known to be flushed. A checkpoint beyond the data means that data is lost. In both cases, verify
+        // everything.
         Offset start = segments.Count > 0 ? segments[0].BaseOffset : newest!.Value.End;
         return new CheckpointEntry(start, start, 0, newest?.UnflushedWindow ?? options.UnflushedWindowBytes);
     }
@@ -212,8 +213,8 @@ internal sealed partial class LogOpener
     }
 
     /// <summary>
-    /// What a roll does beside the writer and a crash interrupted. All its records had been flushed before the next segment appeared; the reserved room behind
-    /// them goes, and the indexes are made again.
+    /// Finishes sealing a segment after a crash interrupted a roll: trims the preallocated space and rebuilds the indexes. Its records were
+    /// flushed before the next segment was created.
     /// </summary>
     private void FinishSeal(Segment segment, long position)
     {
@@ -225,7 +226,7 @@ internal sealed partial class LogOpener
         WriteAgain(segment, position);
         segment.File.Flush();
         segment.RebuildIndexes(options.IndexIntervalBytes);
-        segment.LastArrival = now; // or before, but after what its index noted
+        segment.LastArrival = now; // An upper bound; the time in the index may be too early.
         foreach (SparseIndex index in new[] { segment.Offsets, segment.Times })
         {
             index.CutFile();
@@ -234,11 +235,14 @@ internal sealed partial class LogOpener
         }
     }
 
-    /// <summary>Verifies one segment from a position on; returns the next expected offset. Sets the segment's size to its sound end, or to the end of the file when a damaged range reaches that far.</summary>
+    /// <summary>
+    /// Verifies one segment from a position and returns the next expected offset. Sets the segment's size to the end of its valid data, or
+    /// to the file's end if a corrupt range extends that far.
+    /// </summary>
     private Offset ScanSegment(Segment segment, long position, Offset expected, Offset nextBase, int window)
     {
         bool isLast = nextBase.IsNone;
-        bool isWhole = false; // a sealed segment that was walked to where the next one begins
+        bool isWhole = false; // True once a sealed segment has been scanned up to the next one's base offset.
         long limit = segment.File.Length;
         long sinceEntry = 0;
         LeaderEpoch epoch = expected.Value == 0 ? LeaderEpoch.None : epochs.EpochAt(new Offset(expected.Value - 1));
@@ -318,7 +322,7 @@ internal sealed partial class LogOpener
         }
 
         WriteAgain(last, last.BaseOffset == from.SegmentBase ? from.Position : 0);
-        last.File.Flush(); // what was read here may have been in memory only
+        last.File.Flush(); // The verified data may have been only in the page cache.
         last.ReservedSize = last.Size;
         if (last.Size > 0 && last.CreatedAt.IsNone)
         {
@@ -327,9 +331,9 @@ internal sealed partial class LogOpener
     }
 
     /// <summary>
-    /// After a failed flush Linux counts the pages as clean: they can be read back and are not on the device, and a flush alone would not bring them there. Whether
-    /// one failed cannot be known for certain by the process that comes after, so what lies behind the checkpoint is always written again; that is no more than
-    /// what was just read.
+    /// Rewrites the data after the checkpoint, which is no more than was just scanned. After a failed fsync, Linux marks the pages clean:
+    /// they are readable but not on disk, and another fsync would not write them. A new process cannot know whether that happened, so it
+    /// always rewrites.
     /// </summary>
     private static void WriteAgain(Segment last, long position)
     {
@@ -343,7 +347,7 @@ internal sealed partial class LogOpener
         }
     }
 
-    /// <summary>A lost epoch list is told again by the batch headers.</summary>
+    /// <summary>Rebuilds a lost epoch list from the batch headers.</summary>
     private void RebuildEpochsWhen(bool hasLostEpochs)
     {
         if (!hasLostEpochs)

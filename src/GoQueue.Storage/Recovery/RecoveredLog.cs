@@ -5,6 +5,6 @@ using GoQueue.Storage.Segments;
 
 namespace GoQueue.Storage.Recovery;
 
-/// <summary>What <see cref="LogOpener"/> hands to the log: at least one segment, the last one ready for appending.</summary>
+/// <summary>The result of <see cref="LogOpener"/>: at least one segment, with the last ready for appends.</summary>
 internal sealed record RecoveredLog(
     Segment[] Segments, Offset End, FlushCheckpoint Checkpoint, LeaderEpochs Epochs, CleanerState Cleaner, bool HasCleanMarker, LogRecovery Report);

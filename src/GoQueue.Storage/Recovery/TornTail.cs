@@ -6,24 +6,26 @@ using GoQueue.Storage.Segments;
 
 namespace GoQueue.Storage.Recovery;
 
-/// <summary>A good batch found behind a bad place.</summary>
+/// <summary>A valid batch found after invalid data.</summary>
 internal readonly record struct GoodBatch(long Position, Offset BaseOffset);
 
 /// <summary>
-/// Judges a bad place at or after the checkpoint (docs/rules.md, storage rule 4). Nothing valid behind it: a torn tail. Something valid
-/// behind it: damage, with one exception. When several batches of one un-flushed write were on their way, the device may have kept a
-/// later one and not an earlier one. That is a torn tail too, and it shows: the missing sectors were never written, so they still hold the
-/// zeros of the reserved room, and everything from there to the end of the data fits the window that the log never leaves un-flushed.
+/// Classifies invalid data at or after the checkpoint (docs/rules.md, storage rule 4). With no valid batch after it, it is a torn tail.
+/// Otherwise it is corruption, with one exception: the disk may have persisted a later batch of an unflushed write but not an earlier one.
+/// That is also a torn tail. It is recognized because the unwritten sectors still hold preallocated zeros and all data from there on fits
+/// in the unflushed window.
 /// </summary>
 internal static class TornTail
 {
     private const int SectorBytes = 512;
     private const int ChunkBytes = 1024 * 1024;
 
-    /// <summary>Bound on the bytes checksummed in one search, against data made to look like batches.</summary>
+    /// <summary>Limits the bytes checksummed in one search, as protection against data crafted to look like batches.</summary>
     private const long SearchBudgetBytes = 4L * 1024 * 1024 * 1024;
 
-    /// <summary>The first sound batch behind <paramref name="bad"/> whose successor is sound too, or the end.</summary>
+    /// <summary>
+    /// Finds the first valid batch after <paramref name="bad"/> that is followed by its successor or by the end of the data.
+    /// </summary>
     public static GoodBatch? FindBehind(ILogFile file, long bad, long limit, Offset expected, LeaderEpoch epoch)
     {
         long budget = SearchBudgetBytes;
@@ -82,7 +84,7 @@ internal static class TornTail
         Span<byte> sector = stackalloc byte[SectorBytes];
         for (long from = bad; from < good;)
         {
-            // The last of them may reach into the good batch: its first bytes, the high ones of the offset, are zeros when written too.
+            // The last sector may extend into the valid batch, whose first bytes (the high bytes of the offset) are zero even when written.
             long boundary = ((from / SectorBytes) + 1) * SectorBytes;
             Span<byte> part = sector[..(int)(boundary - from)];
             if (file.Read(from, part) != part.Length || !part.ContainsAnyExcept((byte)0))
@@ -96,7 +98,7 @@ internal static class TornTail
         return false;
     }
 
-    /// <summary>Position behind the last byte that is not zero: where the data ends at the latest.</summary>
+    /// <summary>Returns the position after the last non-zero byte, which is taken as the end of the data.</summary>
     public static long DataEnd(ILogFile file, long from, long limit)
     {
         using SharedBuffer buffer = SharedBuffer.Rent((int)Math.Clamp(limit - from, 1, ChunkBytes));
@@ -122,7 +124,9 @@ internal static class TornTail
         && BinaryPrimitives.ReadInt64BigEndian(seen) is long offset && offset > expected.Value && offset - expected.Value <= int.MaxValue
         && new RecordBatchHeader(seen).LeaderEpoch >= epoch;
 
-    /// <summary>Valid itself, and followed by the end, by reserved room, or by the header of the next offset.</summary>
+    /// <summary>
+    /// Returns true if the batch is valid and is followed by the end of the file, preallocated zeros or the header for the next offset.
+    /// </summary>
     private static bool IsSound(ILogFile file, long position, int size, long limit, ref long budget)
     {
         budget -= size;

@@ -9,24 +9,34 @@ using GoQueue.Storage.Segments;
 namespace GoQueue.Storage.Recovery;
 
 /// <summary>
-/// Truncation as one recoverable step (docs/rules.md E8). Order: intent; cleaner state and epochs cut; checkpoint lowered; later segments deleted, newest first; the
-/// segment cut and flushed; snapshots cut; intent removed. Each step can be repeated, and opening repeats all of them while the intent stands. What needs room on
-/// the disk comes first, so that a full one refuses the whole of it and not the half.
+/// Crash-safe truncation (docs/rules.md E8):
+/// 1. Write the intent file.
+/// 2. Truncate the cleaner state and the epochs.
+/// 3. Lower the checkpoint.
+/// 4. Delete later segments, newest first.
+/// 5. Truncate and flush the segment.
+/// 6. Delete later snapshots.
+/// 7. Remove the intent file.
+/// Each step is idempotent, and recovery redoes all of them while the intent file exists. Steps that need disk space come first, so a full
+/// disk never leaves a partial truncation.
 /// </summary>
 internal static class Truncation
 {
     public const string FileName = "truncate";
 
-    /// <summary>Writes the intent and all else that needs room. What it changes beside the intent is true of the longer log as well, but for the epochs, which come last.</summary>
-    /// <param name="end">What the log is to be cut to.</param>
-    /// <param name="cut">Where the log will end: at most <paramref name="end"/>.</param>
+    /// <summary>
+    /// Writes the intent file and everything else that needs disk space. The other changes are also valid for the untruncated log, except
+    /// for the epochs, which are therefore written last.
+    /// </summary>
+    /// <param name="end">The requested end offset.</param>
+    /// <param name="cut">The actual end offset, at most <paramref name="end"/>.</param>
     /// <exception cref="DiskFullException">Nothing changed.</exception>
     public static void Begin(LogFolder directory, LeaderEpochs epochs, Offset end, Offset cut)
     {
         WriteIntent(directory, end);
         try
         {
-            CutCleanerState(directory, cut); // alone it costs another pass of compaction
+            CutCleanerState(directory, cut); // If the truncation then fails, this only costs an extra compaction pass.
             epochs.TruncateTo(cut);
         }
         catch (DiskFullException)
@@ -63,7 +73,8 @@ internal static class Truncation
             RecordBatchHeader header = new(batch);
             if (header.NextOffset > end)
             {
-                // The batch goes whole. Behind a gap that compaction left the log ends at the wanted offset, else where the batch began.
+                // Remove the whole batch. The log ends at the batch's base offset, or at the requested offset if that lies in a compaction
+                // gap.
                 return (scanner.Position, Offset.Min(header.BaseOffset, end));
             }
 
@@ -74,7 +85,7 @@ internal static class Truncation
         return (scanner.Position, next.IsNone ? end : Offset.Min(next, end));
     }
 
-    /// <summary>The last steps: what speaks of dropped records goes, then the intent.</summary>
+    /// <summary>Removes all state that refers to the truncated records, then the intent file.</summary>
     public static void Finish(LogFolder directory, LeaderEpochs epochs, Offset end)
     {
         CutCleanerState(directory, end);
@@ -95,7 +106,7 @@ internal static class Truncation
         directory.Sync();
     }
 
-    /// <summary>At start, before anything is judged: repeats a truncation that a crash interrupted.</summary>
+    /// <summary>Redoes a truncation that a crash interrupted. Runs at startup, before any validation.</summary>
     public static void FinishInterrupted(LogFolder directory, FlushCheckpoint checkpoint, LeaderEpochs epochs)
     {
         if (FramedFile.TryRead(directory, FileName, FileKind.TruncateIntent) is not { Length: sizeof(long) } payload)

@@ -5,17 +5,17 @@ namespace GoQueue.Storage.Segments;
 
 internal enum RunStatus
 {
-    /// <summary>Start, length and next offset say which batches to return; length 0 when none qualifies.</summary>
+    /// <summary>The start, length and next offset identify the batches to return. The length is 0 if none qualifies.</summary>
     Found,
 
-    /// <summary>The first wanted batch begins behind the bytes, or is cut by their end.</summary>
+    /// <summary>The first requested batch starts after the buffer or extends beyond it.</summary>
     NeedsMore,
 
-    /// <summary>What stands there is no batch.</summary>
+    /// <summary>The data is not a valid batch.</summary>
     Bad,
 }
 
-/// <summary>Which of the batches in a piece of a segment a read returns: found by walking the headers.</summary>
+/// <summary>Scans the batch headers in part of a segment to select the batches that a read returns.</summary>
 internal readonly struct BatchRun
 {
     public BatchRun(ReadOnlySpan<byte> bytes, long position, long segmentSize, Offset from, Offset limit, int maxBytes, bool mayHaveGaps)
@@ -75,7 +75,7 @@ internal readonly struct BatchRun
         Start = Math.Max(Start, 0);
     }
 
-    /// <summary>The base offset is not covered by the checksum, so its place in the run must vouch for it.</summary>
+    /// <summary>Validates a base offset against the expected sequence, because the checksum does not cover it.</summary>
     private static bool Follows(in RecordBatchHeader header, Offset expected, Offset from, bool mayHaveGaps) =>
         mayHaveGaps ? header.BaseOffset >= expected
         : expected.IsNone ? header.BaseOffset <= from
@@ -83,16 +83,16 @@ internal readonly struct BatchRun
 
     public RunStatus Status { get; }
 
-    /// <summary>File position of the header to go on from, when more is needed.</summary>
+    /// <summary>The file position of the header to continue from if more data is needed.</summary>
     public long NeededAt { get; }
 
-    /// <summary>Index in the bytes where no batch stands.</summary>
+    /// <summary>The buffer index of the invalid data.</summary>
     public int BadAt { get; }
 
     public int Start { get; }
 
     public int Length { get; }
 
-    /// <summary>First offset behind the batches found.</summary>
+    /// <summary>The first offset after the selected batches.</summary>
     public Offset Next { get; }
 }

@@ -4,26 +4,26 @@ using GoQueue.Storage.Directories;
 
 namespace GoQueue.Storage.Segments;
 
-/// <summary>What stands at the scanner's position.</summary>
+/// <summary>The kind of data at the scanner's position.</summary>
 internal enum ScanStatus
 {
     /// <summary>A whole batch with sane sizes and, when asked for, a valid checksum.</summary>
     Batch,
 
-    /// <summary>Exactly the end of the range, or a zero header: reserved room that was never written.</summary>
+    /// <summary>The exact end of the range, or a zero header, which is unwritten preallocated space.</summary>
     End,
 
-    /// <summary>Anything else: a torn or damaged batch.</summary>
+    /// <summary>A torn or corrupt batch.</summary>
     Bad,
 }
 
-/// <summary>Walks the batches of a segment file with one growing pooled buffer. Says what stands there; what it means is the caller's matter.</summary>
+/// <summary>Scans the batches of a segment file with one growing pooled buffer. The caller decides how to handle invalid data.</summary>
 internal sealed class BatchScanner(ILogFile file, long position, long limit, bool isVerifying, int chunkBytes = 1024 * 1024) : IDisposable
 {
     private SharedBuffer? buffer;
     private long bufferStart;
 
-    /// <summary>Byte position in the file of the next look.</summary>
+    /// <summary>The current byte position in the file.</summary>
     public long Position { get; private set; } = position;
 
     /// <summary>Looks at the batch at <see cref="Position"/>; the span is valid until the next call.</summary>
@@ -64,7 +64,9 @@ internal sealed class BatchScanner(ILogFile file, long position, long limit, boo
         buffer = null;
     }
 
-    /// <summary>The batch's size, when its header is whole, of our magic, and its sizes and counts are possible within the room.</summary>
+    /// <summary>
+    /// Gets a batch's size if its header is complete, has the right magic, and has plausible sizes and counts for the available bytes.
+    /// </summary>
     public static bool TryMeasure(ReadOnlySpan<byte> seen, long room, out int size)
     {
         size = 0;
@@ -88,7 +90,7 @@ internal sealed class BatchScanner(ILogFile file, long position, long limit, boo
     public static bool HasValidCrc(ReadOnlySpan<byte> batch) =>
         Crc32C.Compute(RecordBatchHeader.CrcCovered(batch)) == new RecordBatchHeader(batch).Crc;
 
-    /// <summary>Reserved room reads as zeros; no batch begins with a zero length and magic.</summary>
+    /// <summary>Returns true for preallocated space, which reads as zeros. No batch has a zero length and magic.</summary>
     public static bool IsZeroHeader(ReadOnlySpan<byte> seen) =>
         !seen[..Math.Min(seen.Length, RecordBatchLayout.HeaderSize)].ContainsAnyExcept((byte)0);
 

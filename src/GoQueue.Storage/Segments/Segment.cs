@@ -11,7 +11,8 @@ namespace GoQueue.Storage.Segments;
 /// </summary>
 internal sealed class Segment
 {
-    private const string New = ".new" + FramedFile.TemporarySuffix; // not the name of one that another replica sends
+    // Differs from the temporary name of a segment received from another replica.
+    private const string New = ".new" + FramedFile.TemporarySuffix;
 
     private readonly LogFolder directory;
     private readonly Lock gate = new();
@@ -42,14 +43,16 @@ internal sealed class Segment
 
     public VerifiedRanges Verified { get; } = new();
 
-    /// <summary>Valid bytes; what follows them in the file is reserved room.</summary>
+    /// <summary>The number of valid bytes. The rest of the file is preallocated space.</summary>
     public long Size
     {
         get => Volatile.Read(ref size);
         set => Volatile.Write(ref size, value);
     }
 
-    /// <summary>Bytes that are on the device, of the active segment: the end of a batch, at most <see cref="Size"/>. Written by the writer, read by the scrub.</summary>
+    /// <summary>
+    /// The flushed bytes of the active segment: a batch boundary, at most <see cref="Size"/>. Set by the writer and read by the scrubber.
+    /// </summary>
     public long FlushedSize
     {
         get => Volatile.Read(ref flushedSize);
@@ -59,40 +62,51 @@ internal sealed class Segment
     /// <summary>Base offset of the next segment; none while this is the active one. Set before the segment list is published.</summary>
     public Offset End { get; set; } = Offset.None;
 
-    /// <summary>Writer only: length of the file with the reserved room. While this is the active segment the file is never shorter, unless something else cut it.</summary>
+    /// <summary>
+    /// The file length including preallocated space. The active segment's file is shorter only if it was truncated externally. Writer only.
+    /// </summary>
     public long ReservedSize { get; set; }
 
-    /// <summary>Writer only: when the first batch came in; none while empty.</summary>
+    /// <summary>The arrival time of the first batch; None while the segment is empty. Writer only.</summary>
     public UnixMillis CreatedAt { get; set; } = UnixMillis.None;
 
-    /// <summary>When all of it was last read from the device and verified; as of one that was written since the log was opened: when it was begun.</summary>
+    /// <summary>
+    /// When the whole segment was last verified from disk. For a segment written since the log was opened, this is initially its creation
+    /// time.
+    /// </summary>
     public UnixMillis ScrubbedAt
     {
         get => Volatile.Read(ref scrubbedAt) is var seen && seen != UnixMillis.None.Value ? new UnixMillis(seen) : CreatedAt;
         set => Volatile.Write(ref scrubbedAt, value.Value);
     }
 
-    /// <summary>Writer only: when the first batch came in, also of a segment that was sealed before the log was opened; none while empty, or not known.</summary>
+    /// <summary>
+    /// The arrival time of the first batch, even if the segment was sealed before the log was opened. None if empty or unknown. Writer
+    /// only.
+    /// </summary>
     public UnixMillis FirstArrival => !CreatedAt.IsNone || !Offsets.TryLast(out _) ? CreatedAt : Offsets.Arrival;
 
-    /// <summary>Set by the writer, read by compaction too: when the newest batch came in; none while empty, or not known.</summary>
+    /// <summary>The arrival time of the newest batch; None if empty or unknown. Set by the writer and also read by compaction.</summary>
     public UnixMillis LastArrival
     {
-        get => !Times.Arrival.IsNone || Times.TryLast(out _) ? Times.Arrival : UnixMillis.None; // a look into the file reads its header too
+        // TryLast opens the index file, which loads its header.
+        get => !Times.Arrival.IsNone || Times.TryLast(out _) ? Times.Arrival : UnixMillis.None;
         set => Times.Arrival = value;
     }
 
     /// <summary>Writer only: the largest timestamp in it; none while unknown or empty.</summary>
     public UnixMillis LargestTimestamp { get; set; } = UnixMillis.None;
 
-    /// <summary>CRC-32C of all of a sealed segment, once somebody asked for it; null before. A cut takes it back.</summary>
+    /// <summary>CRC-32C of a whole sealed segment; null until first requested. Truncation resets it.</summary>
     public uint? Checksum
     {
         get => Volatile.Read(ref checksum) is var seen && seen < 0 ? null : (uint)seen;
         set => Volatile.Write(ref checksum, value is { } known ? known : -1);
     }
 
-    /// <summary>Found damaged when it was to be described: others get it batch by batch, as far as it is sound.</summary>
+    /// <summary>
+    /// True if corruption was found while preparing a transfer. Other replicas then fetch the intact part batch by batch.
+    /// </summary>
     public bool IsUnfitToShip
     {
         get => Volatile.Read(ref isUnfitToShip);
@@ -125,7 +139,7 @@ internal sealed class Segment
         SegmentFile created = SegmentFile.Create(directory, temporaryName, baseOffset, isThere: spare?.TryTake(temporaryName) == true);
         try
         {
-            created.Flush(); // the header before the name: see SegmentHeader
+            created.Flush(); // The header must be durable before the rename; see SegmentHeader.
             directory.Rename(temporaryName, name);
             directory.Sync();
         }
@@ -141,7 +155,7 @@ internal sealed class Segment
         };
     }
 
-    /// <summary>A segment found at start that is complete; files are opened when first needed.</summary>
+    /// <summary>Creates the instance for a complete segment found at startup. Its files are opened lazily.</summary>
     /// <param name="fileLength">Bytes of the file, the header included.</param>
     public static Segment Sealed(LogFolder directory, Offset baseOffset, long fileLength) => new(
         directory,
@@ -158,7 +172,7 @@ internal sealed class Segment
         baseOffset,
         expectedEntries);
 
-    /// <summary>A reader's reference; false when the segment was retired meanwhile.</summary>
+    /// <summary>Takes a reader's reference. Returns false if the segment has been removed.</summary>
     public bool TryAcquire()
     {
         int seen = Volatile.Read(ref references);
@@ -176,7 +190,7 @@ internal sealed class Segment
         return false;
     }
 
-    /// <summary>Gives a reference up; the last one closes the files.</summary>
+    /// <summary>Releases a reference. The last release closes the files.</summary>
     public void Release()
     {
         if (Interlocked.Decrement(ref references) > 0)
@@ -212,11 +226,11 @@ internal sealed class Segment
         }
         catch (IOException)
         {
-            // The name ends in the mark of deleted files: the next start sweeps it.
+            // The file has the deleted suffix, so the next startup removes it.
         }
     }
 
-    /// <summary>Writer only: notes a batch that is about to stand at <paramref name="position"/>.</summary>
+    /// <summary>Indexes a batch that will be stored at <paramref name="position"/>. Writer only.</summary>
     public void Index(in RecordBatchHeader header, long position, ref long bytesSinceEntry, int intervalBytes)
     {
         if (header.MaxTimestamp > LargestTimestamp)
@@ -235,8 +249,8 @@ internal sealed class Segment
     }
 
     /// <summary>
-    /// Writer only: "no record before this batch is later than the largest timestamp so far". Records of the batch itself may be in the
-    /// maximum; a look-up for a time above it starts at this batch.
+    /// Adds a time index entry: no record before this offset has a timestamp above the current maximum. The maximum may include the batch
+    /// at this offset. A lookup for a later time starts at this batch. Writer only.
     /// </summary>
     public void AddTime(Offset offset)
     {
@@ -246,12 +260,14 @@ internal sealed class Segment
         }
     }
 
-    /// <summary>Finds where to start looking for <paramref name="offset"/>: the position of a batch that does not begin behind it.</summary>
+    /// <summary>
+    /// Returns the position from which to scan for <paramref name="offset"/>: that of a batch that starts at or before it.
+    /// </summary>
     public long FloorPosition(Offset offset) => Offsets.TryFloor(offset.Value, out IndexEntry entry) && entry.Value < Size ? entry.Value : 0;
 
     /// <summary>
-    /// The largest timestamp of a sealed segment, as the last entry of a complete time index says, which points to the segment's end.
-    /// False when the index is damaged or cut.
+    /// Gets a sealed segment's largest timestamp from the last time index entry, which points to the segment's end. Returns false if the
+    /// index is corrupt or incomplete.
     /// </summary>
     public bool TryLastTime(out UnixMillis largest)
     {
@@ -261,10 +277,10 @@ internal sealed class Segment
     }
 
     /// <summary>
-    /// Writer only: takes the files' names away for good. The first rename, made durable, is the decision; readers that hold the segment go
-    /// on with their open handles.
+    /// Deletes the segment's files. The first durable rename is the commit point. Current readers continue with their open handles. Writer
+    /// only.
     /// </summary>
-    /// <param name="spare">Takes the log file, once nobody reads it any more, as the makings of the next segment.</param>
+    /// <param name="spare">Receives the log file for recycling after its last reader has finished.</param>
     public void DeleteFiles(SpareSegment? spare = null)
     {
         string name = SegmentName.Of(BaseOffset, SegmentName.Log);
@@ -285,8 +301,8 @@ internal sealed class Segment
     }
 
     /// <summary>
-    /// Writer only, before the names go or get other content: opens what is not open yet, so that a reader that holds the segment but has
-    /// not read yet finds this segment's files and no others.
+    /// Opens all files before they are deleted or replaced, so that a reader that holds a reference still reads this segment's data. Writer
+    /// only.
     /// </summary>
     public void Pin()
     {
@@ -295,7 +311,7 @@ internal sealed class Segment
         Times.Pin();
     }
 
-    /// <summary>Replaces damaged or missing indexes by ones rebuilt in memory from the batches.</summary>
+    /// <summary>Replaces corrupt or missing indexes with ones rebuilt in memory from the batches.</summary>
     public void RebuildIndexes(int intervalBytes)
     {
         SparseIndex offsets = NewIndex(directory, BaseOffset, isTime: false);

@@ -4,12 +4,10 @@ using GoQueue.Storage.Files;
 
 namespace GoQueue.Storage.Segments;
 
-/// <summary>
-/// A segment file as everything else sees it: its batches begin at position 0. The one place that knows of the <see cref="SegmentHeader"/> before them.
-/// </summary>
+/// <summary>A view of a segment file in which batches start at position 0. It hides the preceding <see cref="SegmentHeader"/>.</summary>
 /// <remarks>
-/// A read looks at the header too, after the data: of a file that became another log's while it was open nothing is read, which everybody takes for damage. The header is
-/// where an overwrite begins, so data of the other log is never seen with the header of this one.
+/// Each read rechecks the header after reading the data. If the open file was overwritten with another log's, the read returns nothing,
+/// which callers treat as corruption. An overwrite starts at the header, so foreign data is never seen with this log's header.
 /// </remarks>
 internal sealed class SegmentFile : ILogFile
 {
@@ -24,11 +22,14 @@ internal sealed class SegmentFile : ILogFile
 
     public long Length => Math.Max(0, file.Length - SegmentHeader.Size);
 
-    /// <summary>Whether the file, its header included, is at least so long.</summary>
+    /// <summary>Returns true if the file holds the header plus at least the given number of bytes.</summary>
     public bool Reaches(long length) => file.Length >= length + SegmentHeader.Size;
 
-    /// <summary>Makes a new file, or one of a file of zeros of that name, and writes its header; flushing it is left to the caller, before the file gets the name of a segment.</summary>
-    /// <exception cref="DiskFullException">No room; nothing is left behind.</exception>
+    /// <summary>
+    /// Creates a file, or reuses a zero-filled one with that name, and writes its header. The caller must flush it before renaming it to a
+    /// segment name.
+    /// </summary>
+    /// <exception cref="DiskFullException">The disk is full. No file remains.</exception>
     public static SegmentFile Create(LogFolder directory, string temporaryName, Offset baseOffset, bool isThere = false)
     {
         ILogFile file = isThere ? directory.Open(temporaryName, writable: true) : directory.Create(temporaryName);
@@ -49,14 +50,14 @@ internal sealed class SegmentFile : ILogFile
     public static SegmentFile Open(LogFolder directory, Offset baseOffset) => new(
         directory.Open(SegmentName.Of(baseOffset, SegmentName.Log), writable: true), SegmentHeader.Make(directory.Identity, baseOffset));
 
-    /// <summary>Whether the file is (still) the one that was opened.</summary>
+    /// <summary>Returns true if the file still has the expected header.</summary>
     public bool IsOwn()
     {
         Span<byte> seen = stackalloc byte[SegmentHeader.HeadSize];
         return file.Read(0, seen) == seen.Length && seen.SequenceEqual(head);
     }
 
-    /// <summary>As of any file; 0 when it is not the log's own.</summary>
+    /// <summary>Reads data. Returns 0 if the file does not belong to this log.</summary>
     public int Read(long position, Span<byte> destination)
     {
         int read = file.Read(position + SegmentHeader.Size, destination);

@@ -7,18 +7,18 @@ using GoQueue.Storage.Files;
 namespace GoQueue.Storage.Segments;
 
 /// <summary>
-/// The first 4096 bytes of a segment file: whose it is and where it begins (docs/internals/segment.md). A whole block, so that the batches behind it stand where
-/// writes past the page cache want them.
+/// The first 4096 bytes of a segment file, with the log identity and base offset (docs/internals/segment.md). It fills a whole block, so
+/// that the data after it is aligned for direct I/O.
 /// </summary>
 /// <remarks>
-/// Invariant: a file has the name of a segment only after its header is on the device (<see cref="Segment.Create"/> and all else that makes one). So there is no crash that
-/// leaves a segment without its header: a missing, broken or foreign one is damage, whatever stands behind it.
+/// Invariant: a file gets a segment name only after its header is on disk (in <see cref="Segment.Create"/> and all other code that creates
+/// segments). No crash can leave a segment without a header, so a missing, invalid or foreign header is always corruption.
 /// </remarks>
 internal static class SegmentHeader
 {
     public const int Size = 4096;
 
-    /// <summary>Bytes that are not always zero.</summary>
+    /// <summary>The number of header bytes in use. The rest are zero.</summary>
     public const int HeadSize = 36;
 
     private const byte Version = 2; // segments of version 1 had no header: they began with a batch
@@ -39,8 +39,10 @@ internal static class SegmentHeader
         return block;
     }
 
-    /// <summary>Whether a segment file of that name belongs there; any answer but "yes" is damage of all of it.</summary>
-    /// <exception cref="NewerFormatException">It is of a later version.</exception>
+    /// <summary>
+    /// Returns true if the segment's header matches this log and base offset. Otherwise the whole segment counts as corrupt.
+    /// </summary>
+    /// <exception cref="NewerFormatException">The segment has a newer format version.</exception>
     public static bool IsOwn(LogFolder directory, Offset baseOffset)
     {
         string name = SegmentName.Of(baseOffset, SegmentName.Log);
@@ -50,7 +52,7 @@ internal static class SegmentHeader
             && identity == directory.Identity && found == baseOffset;
     }
 
-    /// <summary>The first kind of segments had no header. No release wrote them; a directory that has one is left as it is.</summary>
+    /// <summary>Rejects a segment in the unreleased headerless format, without modifying the directory.</summary>
     /// <exception cref="OlderFormatException">The file begins with a batch.</exception>
     public static void RefuseOlder(ILogDirectory directory, string name)
     {
@@ -68,8 +70,8 @@ internal static class SegmentHeader
         }
     }
 
-    /// <summary>Checks a whole block; the fuzz door.</summary>
-    /// <exception cref="NewerFormatException">It is sound and of a later version.</exception>
+    /// <summary>Validates a whole header block. This is the fuzzing entry point.</summary>
+    /// <exception cref="NewerFormatException">The header is intact but has a newer format version.</exception>
     public static bool TryParse(ReadOnlySpan<byte> block, string path, out LogIdentity identity, out Offset baseOffset)
     {
         identity = default;

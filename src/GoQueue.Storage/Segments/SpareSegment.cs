@@ -4,13 +4,13 @@ using GoQueue.Storage.Files;
 namespace GoQueue.Storage.Segments;
 
 /// <summary>
-/// A file of zeros, as long as a segment, kept ready to become the next one. It is made of a retired segment: its blocks exist, and writing into
-/// blocks that were written before flushes for a fraction of what a growing file costs (docs/adr/0006-recycled-segments.md). The zeroing is done
-/// ahead and beside, and whole before the file gets its name, so recovery reads it like any reserved room.
+/// A zero-filled, segment-sized file that is kept ready as the next segment. It is recycled from a retired segment, because flushing an
+/// overwrite is much cheaper than flushing a growing file (docs/adr/0006-recycled-segments.md). Zeroing runs in the background and
+/// completes before the file is named, so recovery sees ordinary preallocated space.
 /// </summary>
 /// <remarks>
-/// <see cref="Prepare"/> runs on one background thread beside the writer; <see cref="TryTake"/> and <see cref="Offer"/> come from the writer and
-/// from readers. A spare is a hint: losing one costs time, never data.
+/// <see cref="Prepare"/> runs on one background thread. The writer and readers call <see cref="TryTake"/> and <see cref="Offer"/>. The
+/// spare is only an optimization: losing it never loses data.
 /// </remarks>
 internal sealed class SpareSegment(ILogDirectory directory)
 {
@@ -19,19 +19,19 @@ internal sealed class SpareSegment(ILogDirectory directory)
     private const string Unfinished = FileName + FramedFile.TemporarySuffix;
     private const int StepBytes = 1024 * 1024;
 
-    /// <summary>Zeros written between two flushes: bounds what the device has queued ahead of the log's own flush.</summary>
+    /// <summary>The bytes zeroed between flushes. Limits the disk queue ahead of the log's own flushes.</summary>
     private const int FlushEveryBytes = 4 * 1024 * 1024;
 
     private static readonly byte[] Zeros = new byte[StepBytes];
 
     private readonly Lock work = new(); // held while zeros are written
-    private readonly Lock gate = new(); // held for decisions; taken inside `work`, never around it
+    private readonly Lock gate = new(); // Guards the flags. Lock order: work, then gate.
     private bool isReady = directory.Exists(FileName);
     private bool isPreparing;
     private bool isStopped;
     private bool hasMakings; // a retired segment waits to be zeroed
 
-    /// <summary>There is something to make one of, and nobody does.</summary>
+    /// <summary>True if a retired segment is waiting to be zeroed and no preparation is running.</summary>
     public bool CanPrepare
     {
         get
@@ -43,7 +43,9 @@ internal sealed class SpareSegment(ILogDirectory directory)
         }
     }
 
-    /// <summary>Moves the spare to <paramref name="name"/>, of a segment that is not ready yet. False when there is none.</summary>
+    /// <summary>
+    /// Renames the spare to <paramref name="name"/>, the temporary name of a new segment. Returns false if there is no spare.
+    /// </summary>
     public bool TryTake(string name)
     {
         lock (gate)
@@ -60,8 +62,8 @@ internal sealed class SpareSegment(ILogDirectory directory)
     }
 
     /// <summary>
-    /// Gives the file of a retired segment, already renamed away and no longer read, to be zeroed instead of deleted: its blocks exist. False
-    /// when none is wanted; the caller then deletes it.
+    /// Offers a retired segment's file for recycling. It must already be renamed and have no readers. Returns false if it is not needed;
+    /// the caller then deletes it.
     /// </summary>
     public bool Offer(string name)
     {
@@ -78,8 +80,10 @@ internal sealed class SpareSegment(ILogDirectory directory)
         }
     }
 
-    /// <summary>Makes a spare of <paramref name="length"/> bytes if there is something to make it of. Blocks on the disk. Trouble or a stop leaves none.</summary>
-    /// <param name="most">Bytes that may be written between two flushes; may change meanwhile.</param>
+    /// <summary>
+    /// Zero-fills the offered file, if any, to <paramref name="length"/> bytes. Blocks on disk I/O. An error or a stop leaves no spare.
+    /// </summary>
+    /// <param name="most">Returns the current limit on bytes written between flushes.</param>
     public void Prepare(long length, Func<int> most)
     {
         lock (gate)
@@ -101,7 +105,7 @@ internal sealed class SpareSegment(ILogDirectory directory)
             }
             catch (IOException)
             {
-                // No room or a failing disk: the log itself will say so when it matters.
+                // The disk is full or failing. The log reports that when its own writes are affected.
             }
             finally
             {
@@ -110,13 +114,13 @@ internal sealed class SpareSegment(ILogDirectory directory)
         }
     }
 
-    /// <summary>Waits for a preparation to give up and allows no other.</summary>
+    /// <summary>Cancels and waits for any running preparation, and prevents new ones.</summary>
     public void Stop()
     {
         Volatile.Write(ref isStopped, true);
         lock (work)
         {
-            // whoever was in it has left: it looks at the mark in every step
+            // Taking the lock waits for Prepare, which checks isStopped at every step.
         }
     }
 
@@ -157,7 +161,7 @@ internal sealed class SpareSegment(ILogDirectory directory)
         lock (gate)
         {
             isPreparing = false;
-            hasMakings = false; // what a failure left is overwritten by the next offer, or swept at the next start
+            hasMakings = false; // After a failure, the next offer overwrites the file or the next startup removes it.
             if (isDone && !isStopped)
             {
                 directory.Rename(Unfinished, FileName);

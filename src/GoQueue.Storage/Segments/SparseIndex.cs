@@ -6,13 +6,16 @@ using GoQueue.Storage.Files;
 
 namespace GoQueue.Storage.Segments;
 
-/// <summary>Key and where it points. Offset index: offset to file position. Time index: largest timestamp so far to offset minus base offset.</summary>
+/// <summary>
+/// An index entry. The offset index maps an offset to a file position. The time index maps the largest timestamp so far to a relative
+/// offset.
+/// </summary>
 internal readonly record struct IndexEntry(long Key, int Value);
 
 /// <summary>
-/// A sparse index of one segment: entries with growing keys and values. While the segment grows it lives in memory and is saved now and
-/// then; a sealed one is searched in its file, which costs no memory. It is a hint: a missing or damaged entry makes the look-up start
-/// earlier or the segment be scanned, never a wrong answer, because readers verify the batch they land on.
+/// A sparse index of one segment, with increasing keys and values. The active segment's index is in memory and saved periodically. A sealed
+/// index is searched on disk and uses no memory. The index is only a hint: readers verify the batch that they find, so a missing or corrupt
+/// entry causes a longer scan, never a wrong result.
 /// </summary>
 /// <remarks>One writer; look-ups from any thread. File: 24-byte header, then 16-byte entries (docs/internals/index.md).</remarks>
 internal sealed class SparseIndex : IDisposable
@@ -20,7 +23,7 @@ internal sealed class SparseIndex : IDisposable
     public const int HeaderSize = 24;
     public const int EntrySize = 16;
 
-    private const byte OffsetVersion = 2; // version 1 did not say whose it is
+    private const byte OffsetVersion = 2; // Version 1 did not include the log identity.
     private const byte TimeVersion = 3; // version 2 had the first batch's arrival, as the offset index has
     private const int InitialCapacity = 16;
 
@@ -49,14 +52,17 @@ internal sealed class SparseIndex : IDisposable
         identityChecksum = Crc32C.Compute(identity);
     }
 
-    /// <summary>When the segment got its first batch (offset index) or its last one (time index), as the header says; none when there is no readable file, or an older time index.</summary>
+    /// <summary>
+    /// The arrival time, from the header, of the segment's first batch (offset index) or last batch (time index). None for an unreadable
+    /// file or an older time index.
+    /// </summary>
     public UnixMillis Arrival { get; set; } = UnixMillis.None;
 
     private byte Version => kind == FileKind.TimeIndex ? TimeVersion : OffsetVersion;
 
     private bool IsInMemory => Volatile.Read(ref entries) is not null;
 
-    /// <summary>Entries in memory or, for the writer, just unloaded.</summary>
+    /// <summary>The number of entries in memory. For the writer, it stays valid just after unloading.</summary>
     public int Count => Volatile.Read(ref count);
 
     /// <summary>The index of a new segment, or one that will be filled by a scan; an old file of that name is overwritten when saved.</summary>
@@ -67,7 +73,7 @@ internal sealed class SparseIndex : IDisposable
     public static SparseIndex OnDisk(LogFolder directory, string name, FileKind kind, Offset baseOffset) =>
         new(directory, name, kind, baseOffset, null);
 
-    /// <summary>Writer only: the next entry; ignored when key or value would go back, or neither moves.</summary>
+    /// <summary>Appends an entry. Ignores it if the key or value would decrease, or if both are unchanged. Writer only.</summary>
     public void Add(long key, int value)
     {
         IndexEntry[] array = entries!;
@@ -95,7 +101,10 @@ internal sealed class SparseIndex : IDisposable
         return length > 0 && TryGet(memory, length - 1, out entry);
     }
 
-    /// <summary>The entry with the largest key not above <paramref name="key"/>. False when there is none or the index is damaged there.</summary>
+    /// <summary>
+    /// Finds the entry with the largest key at or below <paramref name="key"/>. Returns false if there is none or that part of the index is
+    /// corrupt.
+    /// </summary>
     public bool TryFloor(long key, out IndexEntry found)
     {
         found = default;
@@ -107,7 +116,7 @@ internal sealed class SparseIndex : IDisposable
             int middle = low + ((high - low) / 2);
             if (!TryGet(memory, middle, out IndexEntry entry))
             {
-                high = middle - 1; // damaged: only what stands before it is used
+                high = middle - 1; // Corrupt entry: search only the entries before it.
                 continue;
             }
 
@@ -126,7 +135,7 @@ internal sealed class SparseIndex : IDisposable
         return hit;
     }
 
-    /// <summary>Writer only: reads the file's entries into memory up to the first damaged or unwanted one, to go on appending.</summary>
+    /// <summary>Loads entries into memory, up to the first corrupt or unwanted one, so that appends can continue. Writer only.</summary>
     public void Load(Func<IndexEntry, bool> isWanted)
     {
         List<IndexEntry> loaded = [];
@@ -148,7 +157,9 @@ internal sealed class SparseIndex : IDisposable
         Volatile.Write(ref entries, array);
     }
 
-    /// <summary>Writer only: forgets entries from the first unwanted one on; the file follows durably with <see cref="CutFile"/>.</summary>
+    /// <summary>
+    /// Drops the in-memory entries from the first unwanted one on. <see cref="CutFile"/> makes this durable. Writer only.
+    /// </summary>
     public void CutWhile(Func<IndexEntry, bool> isWanted)
     {
         int keep = 0;
@@ -173,8 +184,10 @@ internal sealed class SparseIndex : IDisposable
         }
     }
 
-    /// <summary>Writer only: writes the entries the file lacks, without flushing. No room on the disk is no failure: the index is a hint.</summary>
-    /// <returns>False when there was no room.</returns>
+    /// <summary>
+    /// Writes unsaved entries without flushing. A full disk is not an error, because the index is only a hint. Writer only.
+    /// </summary>
+    /// <returns>False if the disk is full.</returns>
     public bool TrySave()
     {
         int unsaved = count - savedCount;
@@ -213,7 +226,7 @@ internal sealed class SparseIndex : IDisposable
     }
 
     /// <summary>
-    /// Writer only: the segment is complete; saves and flushes, because a sealed segment is not scanned at start. No room is no failure.
+    /// Saves and flushes the index of a sealed segment, which startup does not scan. A full disk is not an error. Writer only.
     /// </summary>
     public void SaveDurably()
     {
@@ -223,7 +236,7 @@ internal sealed class SparseIndex : IDisposable
         }
     }
 
-    /// <summary>Writer only: leaves memory when everything is in the file.</summary>
+    /// <summary>Frees the in-memory entries if all are saved. Writer only.</summary>
     public void Unload()
     {
         if (IsInMemory && savedCount == count && count > 0)
@@ -232,7 +245,7 @@ internal sealed class SparseIndex : IDisposable
         }
     }
 
-    /// <summary>Opens the file now, or never.</summary>
+    /// <summary>Opens the file now. If it is unavailable, prevents any later open.</summary>
     public void Pin()
     {
         if (FileOrNull(writable: false) is null)
@@ -318,7 +331,7 @@ internal sealed class SparseIndex : IDisposable
         return true;
     }
 
-    /// <summary>The open file when it exists with a sound header of this segment.</summary>
+    /// <summary>Returns the open file if it exists and has a valid header for this segment.</summary>
     private ILogFile? FileOrNull(bool writable)
     {
         lock (gate)
@@ -341,7 +354,7 @@ internal sealed class SparseIndex : IDisposable
             if (!isSound && !writable)
             {
                 opened.Dispose();
-                return null; // of another version or damaged: as good as missing
+                return null; // A corrupt file or unknown version is treated as missing.
             }
 
             if (isSound && header[2] == Version)

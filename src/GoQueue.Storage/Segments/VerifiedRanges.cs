@@ -3,8 +3,8 @@ using GoQueue.Core;
 namespace GoQueue.Storage.Segments;
 
 /// <summary>
-/// Byte ranges of a segment whose checksums were verified since the start, so that hot data is verified once (docs/rules.md,
-/// storage rule 3). Bounded: when readers make more islands than that, the oldest are forgotten and verified again.
+/// Tracks the byte ranges of a segment whose checksums were verified since startup, so that hot data is verified only once (docs/rules.md,
+/// storage rule 3). The number of ranges is limited; the oldest are evicted and verified again when read.
 /// </summary>
 internal sealed class VerifiedRanges
 {
@@ -54,7 +54,7 @@ internal sealed class VerifiedRanges
         }
     }
 
-    /// <summary>Everything is to be verified again.</summary>
+    /// <summary>Clears all ranges, so that all data is verified again.</summary>
     public void Clear()
     {
         lock (gate)

@@ -7,12 +7,12 @@ using GoQueue.Storage.Segments;
 namespace GoQueue.Storage.Shipping;
 
 /// <summary>
-/// A sealed segment of another replica on its way into this log: bytes are written under a temporary name in order, then the whole is flushed, verified and
-/// indexed, then the log adopts it. One thread at a time. Disposed without being adopted it removes its file.
+/// Receives a sealed segment from another replica. The bytes are written in order to a temporary file, which is then flushed, verified,
+/// indexed and adopted by the log. Not thread-safe. Disposal deletes the file unless it was adopted.
 /// </summary>
 public sealed class IncomingSegment : IDisposable
 {
-    /// <summary>Bytes written between two flushes: bounds what the device has queued ahead of other logs' flushes.</summary>
+    /// <summary>The bytes written between flushes. Limits the disk queue ahead of other logs' flushes.</summary>
     private const int FlushEveryBytes = 8 * 1024 * 1024;
 
     private readonly LogFolder directory;
@@ -52,23 +52,23 @@ public sealed class IncomingSegment : IDisposable
             Segment.NewIndex(directory, described.BaseOffset, isTime: true));
     }
 
-    /// <summary>What the other replica says of it.</summary>
+    /// <summary>The sender's description of the segment.</summary>
     public SealedSegment Described { get; }
 
     /// <summary>Bytes written so far; the next part begins there.</summary>
     public long Position { get; private set; }
 
-    /// <summary>It is all there, flushed, and what was announced.</summary>
+    /// <summary>True once the segment is fully received, flushed and verified.</summary>
     public bool IsComplete { get; private set; }
 
-    /// <summary>Batches in it have gaps between them, left by compaction.</summary>
+    /// <summary>True if compaction left offset gaps between the batches.</summary>
     internal bool HasGaps { get; private set; }
 
-    /// <summary>The epochs of its batches, each with the first offset found of it; at least one once it is complete.</summary>
+    /// <summary>The leader epochs in the segment, each with its first offset. A complete segment has at least one.</summary>
     internal IReadOnlyList<EpochStart> Epochs => epochs;
 
     /// <summary>Writes the next part. Blocks on the disk.</summary>
-    /// <exception cref="DiskFullException">No room; give the segment up.</exception>
+    /// <exception cref="DiskFullException">The disk is full. Abandon the transfer.</exception>
     public void Write(ReadOnlySpan<byte> part)
     {
         Invariant.Check(Position + part.Length <= Described.SizeBytes, "a segment is no larger than announced", Described.SizeBytes, Position + part.Length);
@@ -83,10 +83,10 @@ public sealed class IncomingSegment : IDisposable
     }
 
     /// <summary>
-    /// Flushes and reads back all of it: the checksum of the whole, and of every batch its structure, checksum, order of offsets and epochs. Blocks on the disk.
-    /// Null when everything is as announced; else give the segment up. Codes: CorruptBatch.
+    /// Flushes and verifies the segment: the overall checksum, and each batch's structure, checksum, offset order and epoch order. Blocks
+    /// on disk I/O. Returns null on success. On <c>CorruptBatch</c>, abandon the transfer.
     /// </summary>
-    /// <param name="newest">Of the leadership it comes from: no batch is of a later epoch.</param>
+    /// <param name="newest">The sender's leader epoch. No batch may have a later one.</param>
     public Error? Complete(LeaderEpoch newest)
     {
         Invariant.Check(Position == Described.SizeBytes, "a segment is complete when all of it is there", Described.SizeBytes, Position);
@@ -128,7 +128,7 @@ public sealed class IncomingSegment : IDisposable
         return null;
     }
 
-    /// <summary>Gives the file its name for good; durable when it returns. A file of that name, the empty segment at the end of the log, is replaced.</summary>
+    /// <summary>Durably renames the file to its final name, replacing any empty segment of that name at the log end.</summary>
     internal Segment TakeName(UnixMillis now)
     {
         directory.Delete(SegmentName.Of(Described.BaseOffset, SegmentName.OffsetIndex)); // leftovers of a segment that was truncated away
@@ -158,7 +158,7 @@ public sealed class IncomingSegment : IDisposable
         }
         catch (IOException)
         {
-            // Its name ends in the mark of leftovers: the next start sweeps it.
+            // The file has the temporary suffix, so the next startup removes it.
         }
     }
 

@@ -11,8 +11,8 @@ using GoQueue.History.Format;
 namespace GoQueue.Chaos.Workloads.Delays;
 
 /// <summary>
-/// Publishes messages that are due within seconds, so that whatever fails, some wait for their time. Some are cancelled and some put off, also at the moment when they are due. Each call is one
-/// attempt at a node drawn.
+/// Publishes messages due within seconds, so that some are pending during every fault. Cancels or postpones some, even just as they become
+/// due. Each call is one attempt at a random node.
 /// </summary>
 internal sealed class DelayedSender(AnyNode nodes, WorkloadPlan plan, HistoryWriter history, Random random)
 {
@@ -43,7 +43,8 @@ internal sealed class DelayedSender(AnyNode nodes, WorkloadPlan plan, HistoryWri
     private async Task ScheduleAsync(ClientProcess process)
     {
         int delay = random.Next(LongestMillis);
-        long deliverAt = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() + delay; // by the clock of the machine, which is right: those of the nodes may not be
+        // Uses the harness's clock, because node clocks may be skewed.
+        long deliverAt = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() + delay;
         MessageId message = process.NextMessage();
         ScheduleValue value = new() { Topic = plan.Topic, Partition = random.Next(plan.Partitions), Record = new HistoryRecord(null, message), Due = history.Now + (delay * 1_000_000L) };
         object body = new { value = Encoding.ASCII.GetString(MessageBody.Create(message, plan.Bytes)), partition = value.Partition, deliverAt };
@@ -65,7 +66,8 @@ internal sealed class DelayedSender(AnyNode nodes, WorkloadPlan plan, HistoryWri
         string path = string.Create(CultureInfo.InvariantCulture, $"/v1/topics/{plan.Topic}/delayed/{message.Partition}/{message.Offset}");
         if (random.Next(3) == 0)
         {
-            await nodes.SendAsync(HttpMethod.Patch, path, new { deliverAt = message.DeliverAt + random.Next(LongestMoveMillis) }); // later than was said, whatever becomes of it
+            // Only postpones, so the recorded due time remains a lower bound whatever the outcome.
+            await nodes.SendAsync(HttpMethod.Patch, path, new { deliverAt = message.DeliverAt + random.Next(LongestMoveMillis) });
             return;
         }
 
@@ -83,7 +85,7 @@ internal sealed class DelayedSender(AnyNode nodes, WorkloadPlan plan, HistoryWri
         }
     }
 
-    /// <param name="Offset">Names it until it is delivered.</param>
-    /// <param name="Due">On the clock of the history.</param>
+    /// <param name="Offset">Identifies the message until it is delivered.</param>
+    /// <param name="Due">The due time on the history's clock.</param>
     private sealed record Waiting(MessageId Message, int Partition, long Offset, long Due, long DeliverAt);
 }

@@ -2,8 +2,8 @@ using GoQueue.Harness.Clusters;
 
 namespace GoQueue.Chaos.Workloads.Groups;
 
-/// <summary>Any node of the cluster over REST, as consumers of groups ask: one attempt at one that is drawn. Safe from several threads.</summary>
-/// <param name="addresses">Of the nodes that there are now.</param>
+/// <summary>Sends each REST request once, to a random node. Thread-safe.</summary>
+/// <param name="addresses">Returns the current node addresses.</param>
 internal sealed class AnyNode(Rest rest, Func<IReadOnlyList<Uri>> addresses)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(8);

@@ -3,14 +3,15 @@ using GoQueue.History.Events;
 namespace GoQueue.Chaos.Workloads.Groups;
 
 /// <summary>
-/// A worker that is always too late: it settles what it got after the lease is over, each message alone, so that the answer is that of its receipt. Others may have the message by then, and have done it.
+/// A worker that always settles after its lease has expired, when another worker may hold or have finished the message. It settles one
+/// message per request, so that each response refers to one receipt.
 /// </summary>
 internal sealed class Latecomer(QueueDesk desk, Random random)
 {
     private const int MostMessages = 6;
     private static readonly TimeSpan Wait = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan Visibility = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan Late = TimeSpan.FromMilliseconds(1_200); // the lease, the bound of the clocks, and a little
+    private static readonly TimeSpan Late = TimeSpan.FromMilliseconds(1_200); // the lease, the clock error bound and a margin
 
     public async Task RunAsync(CancellationToken stop)
     {

@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace GoQueue.Chaos.Workloads.Groups;
 
 /// <summary>
-/// A member of the exclusive group: reads its partitions in order and commits what it has read. Now and then it leaves and comes back, also without committing what it was given, or is silent for longer than its session and then goes on
-/// as if nothing had happened, first with the commit that it was about to make.
+/// An exclusive group member that reads its partitions in order and commits. It occasionally leaves and rejoins, with or without
+/// committing. It also sometimes stalls beyond its session timeout and then continues as a zombie, starting with its pending commit.
 /// </summary>
 internal sealed class Member(MemberDesk desk, TimeSpan session, Random random)
 {
@@ -66,7 +66,7 @@ internal sealed class Member(MemberDesk desk, TimeSpan session, Random random)
 
         if (await desk.PollAsync(known, MostMessages, Wait, mustResume) is not { } read)
         {
-            // Else the next commit would pass over what never arrived.
+            // Otherwise the next commit would skip messages that never arrived.
             mustResume = random.Next(2) == 0;
             if (!mustResume)
             {
@@ -80,7 +80,8 @@ internal sealed class Member(MemberDesk desk, TimeSpan session, Random random)
         mustResume = false;
         if (read.Keys.Any(partition => !known.Owned.Contains(partition)))
         {
-            // The node that was polled knew of an assignment first. What is committed before the member has heard of it would look like the work of a former owner.
+            // The polled node learned of the assignment first. A commit before the member records that assignment would look like a former
+            // owner's.
             heard = Stopwatch.GetTimestamp();
             if ((place = await BeatAsync(known)) is null)
             {
@@ -103,12 +104,12 @@ internal sealed class Member(MemberDesk desk, TimeSpan session, Random random)
 
         if (read.Count > 0 && random.Next(OneInFails) == 0)
         {
-            await desk.LeaveAsync(known); // the work has failed: whoever comes next must get it again
+            await desk.LeaveAsync(known); // simulated processing failure: the next owner must receive the messages again
             place = null;
         }
         else if (!await CommitAsync(known, [.. uncommitted.Keys]))
         {
-            place = null; // what it has read is read again by whoever has the partitions now
+            place = null; // the new owners reread the uncommitted messages
         }
         else if (random.Next(OneInLeaves) == 0)
         {
@@ -117,7 +118,7 @@ internal sealed class Member(MemberDesk desk, TimeSpan session, Random random)
         }
     }
 
-    /// <summary>Commits what it is to give back before it does.</summary>
+    /// <summary>Sends a heartbeat, and commits revoked partitions before releasing them.</summary>
     private async Task<Place?> BeatAsync(Place known)
     {
         Place? now = await desk.HeartbeatAsync(known);
@@ -129,7 +130,7 @@ internal sealed class Member(MemberDesk desk, TimeSpan session, Random random)
 
         foreach (int partition in uncommitted.Keys.Where(partition => now?.Owned.Contains(partition) != true).ToArray())
         {
-            uncommitted.Remove(partition); // its next owner is further
+            uncommitted.Remove(partition); // the next owner has moved past this offset
         }
 
         return now;

@@ -5,16 +5,17 @@ using GoQueue.History.Format;
 
 namespace GoQueue.Chaos.Workloads.Groups;
 
-/// <summary>What a member of the exclusive group is told to read, and under which generation it works.</summary>
-/// <param name="Owned">Partitions of the topic that it may read.</param>
-/// <param name="Revoked">Others, which it is to stop reading: it leaves them out of its next heartbeat.</param>
+/// <summary>An exclusive group member's assignment and generation.</summary>
+/// <param name="Owned">The partitions that the member may read.</param>
+/// <param name="Revoked">The partitions that the member must release by omitting them from its next heartbeat.</param>
 internal sealed record Place(string Member, long Generation, IReadOnlySet<int> Owned, IReadOnlySet<int> Revoked)
 {
     public required TimeSpan HeartbeatInterval { get; init; }
 }
 
 /// <summary>
-/// The calls of a member of the exclusive group, each written into the history. Whoever gets no answer to a poll cannot know what it has leased: each poll says what came last, so that the rest comes again. One call at a time.
+/// Makes and records the calls of an exclusive group member. Each poll identifies the last response received, so that the messages of a
+/// lost response are redelivered. One call at a time.
 /// </summary>
 internal sealed class MemberDesk(AnyNode nodes, WorkloadPlan plan, IHistoryRecorder recorder, TimeSpan session)
 {
@@ -23,7 +24,7 @@ internal sealed class MemberDesk(AnyNode nodes, WorkloadPlan plan, IHistoryRecor
     private string received = "";
     private string newest = "";
 
-    /// <returns>Null: it did not work.</returns>
+    /// <returns>The assignment, or null if joining failed.</returns>
     public async Task<Place?> JoinAsync()
     {
         SubscribeValue asked = new() { Group = plan.ExclusiveGroup, Topics = [plan.Topic] };
@@ -44,8 +45,8 @@ internal sealed class MemberDesk(AnyNode nodes, WorkloadPlan plan, IHistoryRecor
         });
     }
 
-    /// <summary>Says what the member reads, and hears what it is to read.</summary>
-    /// <returns>The same place without an answer; null: it is no member any more.</returns>
+    /// <summary>Reports the owned partitions and receives the new assignment.</summary>
+    /// <returns>The assignment, unchanged if there was no response; null if the member was evicted.</returns>
     public async Task<Place?> HeartbeatAsync(Place place)
     {
         int[] owned = [.. place.Owned.Order()];
@@ -64,8 +65,8 @@ internal sealed class MemberDesk(AnyNode nodes, WorkloadPlan plan, IHistoryRecor
         return Told(place, place with { Generation = generation, Owned = Partitions(answer, "assignment"), Revoked = Partitions(answer, "revoke") });
     }
 
-    /// <summary>Messages of the member's partitions, by partition; null: nobody knows what was leased.</summary>
-    /// <param name="isMissed">The answer to the poll before was lost, or not taken: what it had leased comes again.</param>
+    /// <summary>Polls and returns the next offset per partition, or null if the outcome is unknown.</summary>
+    /// <param name="isMissed">Whether the previous response was lost or discarded, so that its messages must be redelivered.</param>
     public async Task<IReadOnlyDictionary<int, long>?> PollAsync(Place place, int most, TimeSpan wait, bool isMissed)
     {
         PollValue asked = new() { Group = plan.ExclusiveGroup, Generation = place.Generation, Member = place.Member, Partitions = [] };
@@ -84,7 +85,10 @@ internal sealed class MemberDesk(AnyNode nodes, WorkloadPlan plan, IHistoryRecor
         return polled.ToDictionary(static partition => partition.Partition, partition => next[partition.Partition]);
     }
 
-    /// <summary>Where its leases went with a leader a partition begins again behind the last commit: there the member goes back, as readers may. Forwards nothing may be left out.</summary>
+    /// <summary>
+    /// Converts one partition's messages. If a leader change lost the leases, delivery restarts at the committed offset, which is recorded
+    /// as a legal rewind. Skipping forward is never allowed.
+    /// </summary>
     private PolledPartition Read(IGrouping<int, JsonElement> partition)
     {
         HistoryRecord[] records = [.. partition.Select(RestPage.ReadMessage)];
@@ -94,7 +98,7 @@ internal sealed class MemberDesk(AnyNode nodes, WorkloadPlan plan, IHistoryRecor
         return new PolledPartition { Topic = plan.Topic, Partition = partition.Key, From = isBack ? first : null, Records = records };
     }
 
-    /// <summary>Everything before the offset is done. False: the partition is another one's, or the member is none any more.</summary>
+    /// <summary>Commits an offset. Returns false if the partition was reassigned or the member was evicted.</summary>
     public async Task<bool> CommitAsync(Place place, int partition, long next)
     {
         GroupOffsetsValue asked = new() { Group = plan.ExclusiveGroup, Generation = place.Generation, Member = place.Member, Offsets = [At(partition, next)] };

@@ -9,9 +9,10 @@ using GoQueue.History.Format;
 namespace GoQueue.Chaos.Workloads.Groups;
 
 /// <summary>
-/// More urgent messages than its one worker can do, in a topic whose queues deliver the most urgent first: the others come only because nobody may starve, and what is returned must not wait behind later ones.
+/// Publishes more critical messages than one worker can process, to a strict-priority topic. Lower priorities then depend on starvation
+/// protection, and nacked messages must not wait for later ones.
 /// </summary>
-/// <param name="plan">Of the topic with priorities.</param>
+/// <param name="plan">The plan of the priority topic.</param>
 internal sealed class PriorityClients(AnyNode nodes, WorkloadPlan plan, IHistoryRecorder recorder, Random random)
 {
     private const double SentPerSecond = 10;

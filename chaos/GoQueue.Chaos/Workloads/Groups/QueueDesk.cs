@@ -6,16 +6,16 @@ using GoQueue.History.Format;
 namespace GoQueue.Chaos.Workloads.Groups;
 
 /// <summary>
-/// Polls for the shared group and settles what it got, and writes both into the history. One request settles many messages, and each has its own outcome: so each is an operation of a process of
-/// its own. One call at a time.
+/// Makes and records the polls and settlements of a shared group consumer. Each message in a settle request has its own outcome, so each is
+/// recorded under a separate process. One call at a time.
 /// </summary>
-/// <param name="name">As the broker knows the consumer.</param>
+/// <param name="name">The consumer name sent to the broker.</param>
 internal sealed class QueueDesk(AnyNode nodes, WorkloadPlan plan, IHistoryRecorder recorder, string name)
 {
     private readonly ClientProcess process = new(recorder);
     private readonly List<ClientProcess> beside = [];
 
-    /// <summary>Nothing when there was nothing, or no answer.</summary>
+    /// <summary>Polls for messages. Returns none if the request fails.</summary>
     public async Task<IReadOnlyList<Delivery>> PollAsync(int most, TimeSpan wait, TimeSpan visibility)
     {
         ReceiveValue asked = new() { Topic = plan.Topic, Group = plan.SharedGroup, LeaseMillis = (long)visibility.TotalMilliseconds };
@@ -24,7 +24,7 @@ internal sealed class QueueDesk(AnyNode nodes, WorkloadPlan plan, IHistoryRecord
             $"/v1/groups/{plan.SharedGroup}/poll", new { topic = plan.Topic, max = most, waitMs = (int)wait.TotalMilliseconds, visibilityMs = asked.LeaseMillis, consumer = name });
         if (!answer.IsOk)
         {
-            process.Refused(Road.Read, Operation.Receive, asked, answer); // what it may have leased comes again
+            process.Refused(Road.Read, Operation.Receive, asked, answer); // any leased messages are redelivered
             return [];
         }
 
@@ -33,8 +33,8 @@ internal sealed class QueueDesk(AnyNode nodes, WorkloadPlan plan, IHistoryRecord
         return deliveries;
     }
 
-    /// <summary>Says what became of messages, in one request.</summary>
-    /// <param name="millis">nack: until the next delivery. extend: length of the lease from now on; 0 gives them back.</param>
+    /// <summary>Settles messages in one request.</summary>
+    /// <param name="millis">For nack, the redelivery delay. For extend, the new lease duration; 0 releases the messages.</param>
     public async Task SettleAsync(Operation settlement, IReadOnlyList<Delivery> messages, int? millis = null)
     {
         while (beside.Count < messages.Count)
@@ -75,7 +75,7 @@ internal sealed class QueueDesk(AnyNode nodes, WorkloadPlan plan, IHistoryRecord
             }
             else
             {
-                one.Unknown(settlement, asked, answer.Code); // it is the first one's code; others may have failed for another reason
+                one.Unknown(settlement, asked, answer.Code); // The code is the first message's; others may have failed differently.
             }
         }
         else if (answer.Body.GetProperty("results")[place].TryGetProperty("error", out JsonElement error))
@@ -94,7 +94,7 @@ internal sealed class QueueDesk(AnyNode nodes, WorkloadPlan plan, IHistoryRecord
         int attempt = message.GetProperty("attempt").GetInt32();
         return new Delivery
         {
-            Message = record.Message ?? new MessageId(int.MaxValue, record.Offset!.Value), // a damaged body is that of a message that nobody sent
+            Message = record.Message ?? new MessageId(int.MaxValue, record.Offset!.Value), // A corrupt body gets an ID that was never sent.
             Partition = message.GetProperty("partition").GetInt32(),
             Offset = record.Offset!.Value,
             Receipt = message.GetProperty("receipt").GetString()!,

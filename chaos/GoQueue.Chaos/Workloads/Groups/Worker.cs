@@ -3,8 +3,8 @@ using GoQueue.History.Events;
 namespace GoQueue.Chaos.Workloads.Groups;
 
 /// <summary>
-/// One of the workers that share the messages of the topic. Does most of what it gets, and with the rest what workers do: returns, rejects, takes longer, gives back, forgets, comes too late, and
-/// uses receipts again that are settled or replaced.
+/// A shared group worker that acknowledges most messages. The rest it nacks, rejects, extends, releases, drops or settles late. It also
+/// reuses settled or superseded receipts.
 /// </summary>
 internal sealed class Worker(QueueDesk desk, Random random)
 {
@@ -24,7 +24,7 @@ internal sealed class Worker(QueueDesk desk, Random random)
             IReadOnlyList<Delivery> messages = await desk.PollAsync(1 + random.Next(MostMessages), Wait, visibility);
             for (int done = 0; done < messages.Count && !stop.IsCancellationRequested;)
             {
-                // Few go another way than the usual one, and those alone, so that the answer is theirs.
+                // Unusual settlements use one message per request, so that the response refers to that message.
                 bool isUsual = random.Next(5) > 0;
                 Delivery[] some = [.. messages.Skip(done).Take(isUsual ? messages.Count : 1)];
                 done += some.Length;
@@ -46,13 +46,13 @@ internal sealed class Worker(QueueDesk desk, Random random)
         2 => desk.SettleAsync(Operation.Reject, message),
         3 => desk.SettleAsync(Operation.Extend, message, 0),
         4 => TakeLongerAsync(message, visibility, stop),
-        5 => Task.CompletedTask, // forgotten
+        5 => Task.CompletedTask, // never settled
         6 => ComeLateAsync(message, visibility, stop),
         7 => AcknowledgeTwiceAsync(message),
         _ => UseAgainAsync(message),
     };
 
-    /// <summary>Goes on beyond the first lease, with a second one.</summary>
+    /// <summary>Extends the lease and acknowledges after the original lease would have expired.</summary>
     private async Task TakeLongerAsync(Delivery[] message, TimeSpan visibility, CancellationToken stop)
     {
         await desk.SettleAsync(Operation.Extend, message, (int)(2 * visibility).TotalMilliseconds);
@@ -72,7 +72,7 @@ internal sealed class Worker(QueueDesk desk, Random random)
         await desk.SettleAsync(Operation.Ack, message);
     }
 
-    /// <summary>An old receipt, whatever became of its message, before the new one.</summary>
+    /// <summary>Settles with a stale receipt, then acknowledges the current message.</summary>
     private async Task UseAgainAsync(Delivery[] message)
     {
         if (old.Count > 0)

@@ -12,16 +12,16 @@ internal sealed class KafkaClients(Cluster cluster, WorkloadPlan plan, HistoryWr
     private const double TransfersPerSecond = 15;
     private const double EndsPerSecond = 15;
 
-    /// <summary>Workloads that there are over Kafka.</summary>
+    /// <summary>The workloads supported over the Kafka protocol.</summary>
     public static readonly IReadOnlyList<string> Workloads = ["log", "idempotent", "offsets", "group", "transaction"];
 
     private string Servers => string.Join(',', cluster.Nodes.Select(static node => node.Ports.KafkaEndpoint));
 
-    /// <summary>Messages that the senders mean to send.</summary>
+    /// <summary>The target send rate.</summary>
     public double SendsPerSecond => plan.Chosen.Contains("log") || plan.Chosen.Contains("idempotent") ? plan.Rate : 0;
 
-    /// <param name="run">Begins a client that ends when the faults are over.</param>
-    /// <param name="runToTheEnd">Begins one that sees what is left.</param>
+    /// <param name="run">Starts a client that stops after the faults.</param>
+    /// <param name="runToTheEnd">Starts a client that keeps running to read the remaining messages.</param>
     public void Start(Action<Func<CancellationToken, Task>> run, Action<Func<CancellationToken, Task>> runToTheEnd)
     {
         double rate = plan.Chosen.Contains("log") && plan.Chosen.Contains("idempotent") ? plan.Rate / 2.0 : plan.Rate;

@@ -5,7 +5,7 @@ using GoQueue.History.Format;
 
 namespace GoQueue.Chaos.Workloads.Kafka;
 
-/// <summary>Asks for the starts and ends of partitions all the time: an end that was asked for after an acknowledgement lies behind it.</summary>
+/// <summary>Continuously queries start and end offsets. An end offset must exceed every offset acknowledged before the request.</summary>
 internal sealed class KafkaEnds(Func<string> servers, WorkloadPlan plan, IHistoryRecorder recorder, double perSecond, Random random)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(8);
@@ -16,8 +16,8 @@ internal sealed class KafkaEnds(Func<string> servers, WorkloadPlan plan, IHistor
         {
             BootstrapServers = servers(),
             ClientId = "chaos-ends",
-            GroupId = "chaos-ends", // it joins none
-            IsolationLevel = IsolationLevel.ReadUncommitted, // else the end is that of what is committed
+            GroupId = "chaos-ends", // never joined
+            IsolationLevel = IsolationLevel.ReadUncommitted, // otherwise the end is the last stable offset
             SocketTimeoutMs = (int)Patience.TotalMilliseconds,
         }).SetLogHandler(static (_, _) => { }).Build();
         ClientProcess process = new(recorder);

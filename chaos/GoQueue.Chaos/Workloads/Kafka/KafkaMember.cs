@@ -7,10 +7,10 @@ using GoQueue.History.Format;
 namespace GoQueue.Chaos.Workloads.Kafka;
 
 /// <summary>
-/// A member of the exclusive group that commits what it has read, and now and then asks for what is committed: it reads ahead, so that a lost commit would show in nothing else before somebody else begins there. Now and then it leaves,
-/// also without committing what it was given, and comes back as somebody else.
+/// An exclusive group member that commits what it reads. It occasionally fetches the committed offset, because prefetching would hide a
+/// lost commit until another member takes over. It also sometimes leaves, with or without committing, and rejoins as a new member.
 /// </summary>
-/// <param name="isNewer">It speaks the newer of the two group protocols (KIP-848).</param>
+/// <param name="isNewer">Whether to use the new consumer group protocol (KIP-848).</param>
 internal sealed class KafkaMember(Func<string> servers, WorkloadPlan plan, IHistoryRecorder recorder, string name, bool isNewer, Random random)
 {
     private const int MostMessages = 200;
@@ -22,7 +22,7 @@ internal sealed class KafkaMember(Func<string> servers, WorkloadPlan plan, IHist
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(300);
     private static readonly TimeSpan Between = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The group's positions are as before.</summary>
+    /// <summary>Errors that guarantee that the committed offsets are unchanged.</summary>
     private static readonly HashSet<ErrorCode> Refusals =
     [
         ErrorCode.IllegalGeneration, ErrorCode.UnknownMemberId, ErrorCode.RebalanceInProgress, ErrorCode.FencedInstanceId, ErrorCode.StaleMemberEpoch, ErrorCode.FencedMemberEpoch, ErrorCode.Local_AssignmentLost,
@@ -36,7 +36,7 @@ internal sealed class KafkaMember(Func<string> servers, WorkloadPlan plan, IHist
     {
         while (!stop.IsCancellationRequested)
         {
-            ClientProcess process = new(recorder); // somebody else, who begins where others have committed
+            ClientProcess process = new(recorder); // a new member, which starts at the committed offsets
             string member = $"{name}/{(++times).ToString(CultureInfo.InvariantCulture)}";
             using IConsumer<Ignore, byte[]> consumer = new ConsumerBuilder<Ignore, byte[]>(Config()).SetLogHandler(static (_, _) => { }).SetPartitionsLostHandler(static (_, _) => { }).Build();
             consumer.Subscribe(plan.Topic);
@@ -68,14 +68,14 @@ internal sealed class KafkaMember(Func<string> servers, WorkloadPlan plan, IHist
 
         if (polled.Length > 0 && random.Next(OneInFails) == 0)
         {
-            return false; // the work has failed: whoever comes next must get it again
+            return false; // simulated processing failure: the next owner must receive the messages again
         }
 
         foreach (PolledPartition one in polled)
         {
             if (!Commit(process, consumer, member, one.Partition, one.Next!.Value))
             {
-                return false; // what it has read and not committed comes again
+                return false; // uncommitted messages are redelivered
             }
 
             if (random.Next(OneInLooks) == 0)

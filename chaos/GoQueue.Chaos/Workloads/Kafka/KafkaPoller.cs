@@ -8,7 +8,7 @@ namespace GoQueue.Chaos.Workloads.Kafka;
 /// <summary>A consumer that is in no group, and reads some partitions from their start on. Its client has a thread of its own.</summary>
 internal sealed class KafkaPoller(Func<string> servers, WorkloadPlan plan, IHistoryRecorder recorder, IEnumerable<int> partitions)
 {
-    /// <summary>In one poll, about: its line in the history stays small, and the next poll follows at once.</summary>
+    /// <summary>The approximate message limit per poll, which keeps history lines small. The next poll follows immediately.</summary>
     private const int MostMessages = 5_000;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
@@ -18,7 +18,7 @@ internal sealed class KafkaPoller(Func<string> servers, WorkloadPlan plan, IHist
 
     public Task RunAsync(CancellationToken stop) => Task.Factory.StartNew(() => Run(stop), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    /// <summary>All messages that are there, one partition after the other. Waits for the first.</summary>
+    /// <summary>Waits for one message, then returns all available messages grouped by partition.</summary>
     public static IEnumerable<PolledPartition> Take(IConsumer<Ignore, byte[]> consumer, string topic, TimeSpan patience, int most)
     {
         List<ConsumeResult<Ignore, byte[]>> messages = [];
@@ -59,7 +59,7 @@ internal sealed class KafkaPoller(Func<string> servers, WorkloadPlan plan, IHist
         }
     }
 
-    /// <summary>Until told to stop, or until a poll fails.</summary>
+    /// <summary>Polls until cancelled or until a poll fails.</summary>
     private void Poll(ClientProcess process, IConsumer<Ignore, byte[]> consumer, CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)

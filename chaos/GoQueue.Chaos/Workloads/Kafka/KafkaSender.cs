@@ -46,7 +46,7 @@ internal sealed class KafkaSender(Func<string> servers, WorkloadPlan plan, IHist
                 Topic = plan.Topic,
                 Partition = turn++ % plan.Partitions,
                 Records = [new HistoryRecord(null, message)],
-                Producer = $"{name}/{made.ToString(CultureInfo.InvariantCulture)}", // what an earlier one has sent may still come
+                Producer = $"{name}/{made.ToString(CultureInfo.InvariantCulture)}", // An earlier producer's messages may still arrive.
                 IsIdempotent = true,
             };
             process.Invoke(Operation.Send, value);
@@ -60,7 +60,8 @@ internal sealed class KafkaSender(Func<string> servers, WorkloadPlan plan, IHist
         }
         catch (KafkaException failure)
         {
-            process.Unknown(Operation.Send, value, failure.Error.Code.ToString()); // it repeats by itself: the last refusal is not what became of the first try
+            // The producer retries internally, so the last error does not rule out an earlier success.
+            process.Unknown(Operation.Send, value, failure.Error.Code.ToString());
             if (failure.Error.IsFatal)
             {
                 Replace(used);
@@ -68,7 +69,7 @@ internal sealed class KafkaSender(Func<string> servers, WorkloadPlan plan, IHist
         }
     }
 
-    /// <summary>Fails as a task also when the producer refuses at once.</summary>
+    /// <summary>Produces a message, converting a synchronous exception into a faulted task.</summary>
     private async Task<DeliveryResult<Null, byte[]>> ProduceAsync(IProducer<Null, byte[]> by, int partition, byte[] value) =>
         await by.ProduceAsync(new TopicPartition(plan.Topic, partition), new Message<Null, byte[]> { Value = value });
 
@@ -98,7 +99,7 @@ internal sealed class KafkaSender(Func<string> servers, WorkloadPlan plan, IHist
             producer = null;
         }
 
-        broken.Flush(TimeSpan.FromMilliseconds(DeliveryMillis)); // whoever waits for a message of it would wait for ever
+        broken.Flush(TimeSpan.FromMilliseconds(DeliveryMillis)); // otherwise its pending sends would never complete
         broken.Dispose();
     }
 }

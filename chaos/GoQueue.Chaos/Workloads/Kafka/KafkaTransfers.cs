@@ -7,8 +7,9 @@ using GoQueue.History.Format;
 namespace GoQueue.Chaos.Workloads.Kafka;
 
 /// <summary>
-/// Transactions of a message in each of two partitions: nobody may see a half of one, or anything of an aborted one. Some are aborted, and some left open when their producer ends. It does what Confluent's
-/// documentation asks of programs: abort when that is said, and begin with a new producer when nothing else helps.
+/// Runs transactions that write one message to each of two partitions. Consumers must never see a partial or aborted transaction. Some are
+/// aborted, and some are left open when their producer closes. Error handling follows Confluent's documentation: abort when required, and
+/// otherwise create a new producer.
 /// </summary>
 internal sealed class KafkaTransfers(Func<string> servers, WorkloadPlan plan, HistoryWriter history, string name, double perSecond, Random random)
 {
@@ -37,7 +38,7 @@ internal sealed class KafkaTransfers(Func<string> servers, WorkloadPlan plan, Hi
         catch (KafkaException failure)
         {
             Recover(failure);
-            return; // nothing was asked for
+            return; // no operation was invoked
         }
 
         int from = random.Next(plan.Partitions);
@@ -78,7 +79,7 @@ internal sealed class KafkaTransfers(Func<string> servers, WorkloadPlan plan, Hi
         }
         catch (KafkaException failure)
         {
-            // That error is the broker's word that the transaction is aborted, also when it was about to be committed (ADR 0043).
+            // This error guarantees that the transaction was aborted, even during a commit (ADR 0043).
             bool isAborted = !isAsked || failure.Error.Code == ErrorCode.InvalidProducerIdMapping;
             process.Settled(isAborted ? EventType.Fail : EventType.Info, Operation.Transaction, value, failure.Error.Code.ToString());
             Recover(failure);
@@ -124,7 +125,7 @@ internal sealed class KafkaTransfers(Func<string> servers, WorkloadPlan plan, Hi
         }
         catch (KafkaException)
         {
-            // a new one aborts it, too
+            // A new producer also aborts the transaction.
         }
 
         producer?.Dispose();

@@ -9,8 +9,8 @@ using GoQueue.History.Format;
 namespace GoQueue.Chaos.Workloads.Transactions;
 
 /// <summary>
-/// Writes that come after the end of their transaction, as from a network that held them back (T10): a message is published and aborted, and once more while the next transaction of the same client is open.
-/// It must not become a part of that one, which is committed.
+/// Simulates a write that the network delays past the end of its transaction (T10). A message is published and aborted, then resent while
+/// the same client's next transaction is open. It must not be committed with that transaction.
 /// </summary>
 internal sealed class LateWrites(Cluster cluster, WorkloadPlan plan, HistoryWriter recorder, string name, double perSecond, Random random)
 {
@@ -43,7 +43,7 @@ internal sealed class LateWrites(Cluster cluster, WorkloadPlan plan, HistoryWrit
         process.Invoke(Operation.Transaction, value);
         bool isStored = (await PostAsync(node, "publish", publish)).IsOk;
         await PostAsync(node, "abort", transaction);
-        process.Aborted(value, ErrorCode.None); // nobody ever asked to commit it; the next begin aborts it as well
+        process.Aborted(value, ErrorCode.None); // never committed; the next begin also aborts it
         return isStored ? publish : null;
     }
 
@@ -81,14 +81,14 @@ internal sealed class LateWrites(Cluster cluster, WorkloadPlan plan, HistoryWrit
         }
     }
 
-    /// <summary>What names the transaction in every request; null when none can be begun now.</summary>
+    /// <summary>Begins a transaction and returns its identifying request fields, or null on failure.</summary>
     private async Task<Dictionary<string, object>?> BeginAsync(Node node)
     {
         RestAnswer answer = await PostAsync(node, "begin", new { transactionalId = name, timeoutMs = 10_000 });
         return answer.IsOk ? answer.Body.EnumerateObject().ToDictionary(static field => field.Name, static field => (object)field.Value) : null;
     }
 
-    /// <summary>One message, as the history has it and as it is published.</summary>
+    /// <summary>Builds the history value and the request body for one message.</summary>
     private (TransactionValue Value, object Publish) Plan(ClientProcess process, Dictionary<string, object> transaction)
     {
         MessageId message = process.NextMessage();

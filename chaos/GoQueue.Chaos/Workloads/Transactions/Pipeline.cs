@@ -8,12 +8,12 @@ using GoQueue.History.Format;
 namespace GoQueue.Chaos.Workloads.Transactions;
 
 /// <summary>
-/// One of the members that make one message of each input, exactly once (T9), with the loop of the client library. Its handler fails now and then when everything is written, also after the input was
-/// acknowledged, and the member leaves and returns, so that partitions move while transactions are open.
+/// A group member that produces exactly one output per input (T9), using the client library's transaction loop. Its handler occasionally
+/// fails after writing or after acknowledging. The member also leaves and rejoins, so that partitions move while transactions are open.
 /// </summary>
-/// <param name="plan">Of the topic for the outputs.</param>
+/// <param name="plan">The plan of the output topic.</param>
 /// <param name="name">Its transactional id.</param>
-/// <param name="quiet">From then on it stays: what is left has to be done, also by a slow machine.</param>
+/// <param name="quiet">Once cancelled, the member stays in the group, so that even a slow machine finishes the remaining input.</param>
 internal sealed class Pipeline(Func<IReadOnlyList<string>> endpoints, WorkloadPlan plan, IHistoryRecorder recorder, string name, Random random, CancellationToken quiet)
 {
     private const int MostMessages = 20;
@@ -67,14 +67,15 @@ internal sealed class Pipeline(Func<IReadOnlyList<string>> endpoints, WorkloadPl
             FailIf(choice == 0);
             if (choice == 1)
             {
-                process.Unknown(Operation.Transaction, value, "LEFT_TO_THE_LOOP"); // which acknowledges and commits, and tells only its user's next call
+                // The loop acknowledges and commits without reporting the outcome here.
+                process.Unknown(Operation.Transaction, value, "LEFT_TO_THE_LOOP");
                 return;
             }
 
             await transaction.AckAsync(messages);
             FailIf(choice == 2);
             mayBeCommitted = true;
-            await transaction.CommitAsync(); // the loop does it again: an end that is repeated is answered like the first time
+            await transaction.CommitAsync(); // the loop commits again, which is idempotent
             process.Ok(Operation.Transaction, value);
         }
         catch (Exception failure)

@@ -8,8 +8,8 @@ using GoQueue.History.Format;
 namespace GoQueue.Chaos.Workloads.Transactions;
 
 /// <summary>
-/// Transfers between accounts: each transaction takes from one partition and gives to another, so the sum stays the same exactly when nobody ever sees one half of it (T3). Some are aborted after both
-/// halves are written, and some are left open until their time-out or the next begin.
+/// The bank transfer workload: each transaction debits one partition and credits another, so the total is constant only if no consumer sees
+/// half a transaction (T3). Some are aborted after both writes, and some stay open until their timeout or the next begin.
 /// </summary>
 internal sealed class Transfers(Func<IReadOnlyList<string>> endpoints, WorkloadPlan plan, HistoryWriter history, string name, double perSecond, Random random)
 {
@@ -42,7 +42,7 @@ internal sealed class Transfers(Func<IReadOnlyList<string>> endpoints, WorkloadP
         }
         catch (GoQueueException)
         {
-            return; // nothing was asked for
+            return; // no operation was invoked
         }
 
         int from = random.Next(plan.Partitions);
@@ -64,7 +64,7 @@ internal sealed class Transfers(Func<IReadOnlyList<string>> endpoints, WorkloadP
         catch (GoQueueException failure)
         {
             await transaction.DisposeAsync();
-            process.Aborted(value, failure.Code); // nobody ever asked to commit it
+            process.Aborted(value, failure.Code); // no commit was requested
             return;
         }
 
@@ -89,7 +89,7 @@ internal sealed class Transfers(Func<IReadOnlyList<string>> endpoints, WorkloadP
         }
         catch (GoQueueException failure) when (failure.Code == ErrorCode.TransactionEnded)
         {
-            process.Aborted(value, failure.Code); // a repeated commit is answered like the first, so this one never was
+            process.Aborted(value, failure.Code); // commits are idempotent, so no earlier attempt succeeded
         }
         catch (GoQueueException failure)
         {

@@ -3,8 +3,8 @@ using GoQueue.History.Events;
 namespace GoQueue.History.Checking.Cluster;
 
 /// <summary>
-/// Leaders as the metadata of the nodes tells them. M1: one in an epoch. M2: no epoch and no version of one start of a node goes back. M3: chosen from those who
-/// hold everything committed, by the state one change before; else only by permission, with an entry in the audit trail.
+/// Checks the leaders that nodes report. M1: one leader per epoch. M2: epochs and versions never decrease within one node process. M3: a
+/// new leader held all committed data according to the preceding state, unless an unclean election was allowed and audited.
 /// </summary>
 internal sealed class LeaderCheck(CheckContext context) : Check(context)
 {

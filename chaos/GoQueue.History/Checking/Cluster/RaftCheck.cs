@@ -3,8 +3,8 @@ using GoQueue.History.Events;
 namespace GoQueue.History.Checking.Cluster;
 
 /// <summary>
-/// The metadata's log as the nodes show it. M4: one entry at an index and term, one vote in a term, one state at a version. M7: successive memberships whose
-/// majorities always meet, and only members counted.
+/// Checks the metadata log. M4: one entry per index and term, one vote per node and term, one state per version. M7: the majorities of
+/// successive configurations always intersect, and only members count toward a quorum.
 /// </summary>
 internal sealed class RaftCheck(CheckContext context) : Check(context)
 {
@@ -70,7 +70,7 @@ internal sealed class RaftCheck(CheckContext context) : Check(context)
         }
     }
 
-    /// <summary>A majority of one can be chosen that shares no node with a majority of the other.</summary>
+    /// <summary>Returns whether two configurations can have disjoint majorities.</summary>
     private static bool CanMiss(IReadOnlyList<string> one, IReadOnlyList<string> other)
     {
         int shared = one.Intersect(other).Count();
@@ -78,7 +78,7 @@ internal sealed class RaftCheck(CheckContext context) : Check(context)
         return fromShared <= shared;
     }
 
-    /// <summary>An entry is decided by the membership that its log holds at or below it.</summary>
+    /// <summary>Checks an entry's quorum against the latest configuration at or below its index.</summary>
     private void CheckCounted(HistoryEvent seen, RaftValue value)
     {
         (IReadOnlyList<string> Voters, long Event)? valid = null;

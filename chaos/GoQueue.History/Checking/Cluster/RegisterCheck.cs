@@ -4,8 +4,8 @@ using GoQueue.History.Linearizability;
 namespace GoQueue.History.Checking.Cluster;
 
 /// <summary>
-/// M5: topics and their settings are linearizable. A topic is one object with each of its settings: the setting has a value while the topic is there, none when it is not, and begins
-/// anew when the topic is made again.
+/// M5: topics and their settings are linearizable. Each setting forms one register with its topic: it has a value only while the topic
+/// exists, and is reset when the topic is re-created.
 /// </summary>
 internal sealed class RegisterCheck(CheckContext context) : Check(context)
 {
@@ -38,7 +38,8 @@ internal sealed class RegisterCheck(CheckContext context) : Check(context)
         foreach ((string topic, List<TopicOperation> operations) in topics)
         {
             string?[] keys = [.. operations.Select(static operation => operation.Key).Where(static key => key is not null).Distinct().Order(StringComparer.Ordinal)];
-            _ = (keys.Length == 0 ? [null] : keys).All(key => IsSound(topic, key, operations)); // one finding a topic: the next would probably be the same
+            // one finding per topic; more would probably be duplicates
+            _ = (keys.Length == 0 ? [null] : keys).All(key => IsSound(topic, key, operations));
         }
     }
 
@@ -55,7 +56,7 @@ internal sealed class RegisterCheck(CheckContext context) : Check(context)
         }
     }
 
-    /// <param name="key">The setting that is judged with the topic; null for the topic alone.</param>
+    /// <param name="key">The setting to check together with the topic; null checks only existence.</param>
     private bool IsSound(string topic, string? key, List<TopicOperation> operations)
     {
         RegisterHistory registers = new();
@@ -80,7 +81,8 @@ internal sealed class RegisterCheck(CheckContext context) : Check(context)
 
     private static void Add(RegisterHistory registers, string name, string? key, TopicOperation operation)
     {
-        bool isOther = operation.Key != key && operation.Key is not null; // of another setting: it shows that the topic is there
+        // an operation on another setting shows only that the topic exists
+        bool isOther = operation.Key != key && operation.Key is not null;
         (RegisterAction action, long value, long expected) = operation.Action switch
         {
             TopicAction.Create => (RegisterAction.CompareAndSet, ValueOf(registers, key, operation.Settings), RegisterOperation.Absent),

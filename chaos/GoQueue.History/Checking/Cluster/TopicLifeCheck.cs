@@ -2,7 +2,7 @@ using GoQueue.History.Events;
 
 namespace GoQueue.History.Checking.Cluster;
 
-/// <summary>M6: a topic that was deleted does not come back under its old id, and one that nobody deleted does not go.</summary>
+/// <summary>M6: a deleted topic never reappears with its old ID, and a topic never disappears without being deleted.</summary>
 internal sealed class TopicLifeCheck(CheckContext context) : Check(context)
 {
     private readonly Dictionary<string, (string Id, long Event)> current = new(StringComparer.Ordinal);
@@ -42,8 +42,8 @@ internal sealed class TopicLifeCheck(CheckContext context) : Check(context)
     }
 
     /// <summary>
-    /// Deletions are by name, and an answer need not say which life of the topic it was. Every life whose creation was answered before the deletion was asked for is over: it was
-    /// the one that was deleted, or that one came after it.
+    /// Marks topic IDs as deleted. Deletion is by name, and the response may omit the ID. Every topic of that name whose creation completed
+    /// before the request is gone: it is either the deleted topic or a predecessor.
     /// </summary>
     private void Died(TopicValue topic, long asked, long answered)
     {
@@ -87,7 +87,7 @@ internal sealed class TopicLifeCheck(CheckContext context) : Check(context)
 
         foreach (TopicEntry topic in topics.Topics)
         {
-            current.TryAdd(topic.Name, (topic.Id, seen.Index)); // somebody made it whom the history does not know
+            current.TryAdd(topic.Name, (topic.Id, seen.Index)); // created outside the history
         }
     }
 }

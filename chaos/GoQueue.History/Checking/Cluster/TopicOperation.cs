@@ -9,10 +9,10 @@ internal enum TopicAction : byte
     Create,
     Delete,
 
-    /// <summary>Shows that it is there.</summary>
+    /// <summary>Observes that the topic exists.</summary>
     FindThere,
 
-    /// <summary>Shows that it is not.</summary>
+    /// <summary>Observes that the topic does not exist.</summary>
     FindAbsent,
 
     /// <summary>Sets a setting to <see cref="TopicOperation.Value"/>, when it was <see cref="TopicOperation.Expected"/> if that is given.</summary>
@@ -26,18 +26,18 @@ internal enum TopicAction : byte
 }
 
 /// <summary>
-/// One operation on a topic and its settings, which are one object: a setting lives and dies with its topic. Refusals that tell the state are reads of it;
-/// docs/internals/history.md names them.
+/// An operation on a topic or its settings, which form one object. Errors that reveal the state count as reads; docs/internals/history.md
+/// lists them.
 /// </summary>
 /// <param name="Key">Setting; null where it is about the topic itself.</param>
 /// <param name="Call">Index of the invocation.</param>
-/// <param name="Return">Index of the answer, or <see cref="RegisterOperation.Never"/>.</param>
+/// <param name="Return">The index of the outcome, or <see cref="RegisterOperation.Never"/>.</param>
 internal sealed record TopicOperation(int Process, string Topic, TopicAction Action, string? Key, string? Value, string? Expected, IReadOnlyDictionary<string, string>? Settings, long Call, long Return)
 {
     public bool IsCertain => Return != RegisterOperation.Never;
 
     /// <param name="outcome">Null: it is still open at the end.</param>
-    /// <returns>Null when it says nothing.</returns>
+    /// <returns>Null if the operation neither changes nor reveals the state.</returns>
     public static TopicOperation? Of(HistoryEvent invocation, HistoryEvent? outcome)
     {
         EventType type = outcome?.Type ?? EventType.Info;

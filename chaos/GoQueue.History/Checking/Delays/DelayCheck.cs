@@ -4,8 +4,9 @@ using GoQueue.History.Events;
 namespace GoQueue.History.Checking.Delays;
 
 /// <summary>
-/// Delayed messages, on the clock of the events. D1: none before its time. D2: none lost. D4: none that was cancelled. D5: none late where
-/// nothing was wrong and somebody was told the end of the log. D6: order of equals. (D3, twice, is seen where records are written down.)
+/// Checks delayed messages against the history's clock. D1: none is early. D2: none is lost. D4: none is delivered after cancellation. D5:
+/// none is late, as shown by an end offset read from a healthy cluster. D6: equal due times keep their order. Duplicates (D3) are detected
+/// when reads are recorded.
 /// </summary>
 internal sealed class DelayCheck(CheckContext context) : Check(context)
 {
@@ -115,7 +116,9 @@ internal sealed class DelayCheck(CheckContext context) : Check(context)
         }
     }
 
-    /// <summary>In a cluster that was well, the log ended there when it was asked: what is found behind it was not visible yet.</summary>
+    /// <summary>
+    /// Records the end offset seen in a healthy cluster. A message at or after that offset was not yet visible at the time of the request.
+    /// </summary>
     private void Polled(HistoryEvent invocation, HistoryEvent outcome, PolledPartition polled, bool isFollower)
     {
         Seen(outcome, polled.Records.Select(static record => record.Message));
@@ -161,7 +164,8 @@ internal sealed class DelayCheck(CheckContext context) : Check(context)
         PartitionFacts partition = Context.Partitions[message.Partition];
         bool hasDump = dumps.TryGetValue(partition.Name.Topic, out (HashSet<int> Pending, long Event) dump);
         bool isDue = scheduled.Due + LateBound < Context.Now;
-        bool mayBeCleaned = partition.FinalStart > 0 || (Context.IsCompacted(message.Partition) && message.Key >= 0); // delivered, and gone before anybody read it
+        // may have been delivered and removed before being read
+        bool mayBeCleaned = partition.FinalStart > 0 || (Context.IsCompacted(message.Partition) && message.Key >= 0);
         if (partition.WasReadFinally && !mayBeCleaned && (hasDump ? !dump.Pending.Contains(number) && isDue : isDue))
         {
             Report("D2", $"{message.Id} was accepted and is due, but was never delivered", [scheduled.Invoked, scheduled.AcceptedAt, partition.FinalEvent], message.Partition);

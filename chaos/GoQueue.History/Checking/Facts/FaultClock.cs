@@ -2,7 +2,7 @@ using GoQueue.History.Events;
 
 namespace GoQueue.History.Checking.Facts;
 
-/// <summary>When the cluster was left in peace: bounds on time hold only then.</summary>
+/// <summary>Tracks fault-free periods, during which timing bounds apply.</summary>
 internal sealed class FaultClock
 {
     private readonly HashSet<int> active = [];
@@ -18,7 +18,7 @@ internal sealed class FaultClock
 
     public bool IsQuiet => active.Count == 0;
 
-    /// <summary>Begins of faults so far: two equal counts have no fault between them.</summary>
+    /// <summary>The number of faults started so far. Equal counts mean that no fault started in between.</summary>
     public int Begun { get; private set; }
 
     public void Observe(HistoryEvent seen)
@@ -72,8 +72,8 @@ internal sealed class FaultClock
         }
     }
 
-    /// <summary>Faults that were brought, or taken away, and could not be found to have (not) taken effect, and those that never found anything to happen to.</summary>
-    /// <param name="areDrawn">Each fault was drawn from many: it is enough that some took effect.</param>
+    /// <summary>Describes faults whose injection or removal could not be verified, and faults that never had a target.</summary>
+    /// <param name="areDrawn">Whether faults were chosen at random, in which case only some must take effect.</param>
     public IEnumerable<string> Doubts(bool areDrawn)
     {
         foreach (string doubt in doubts)
@@ -90,6 +90,8 @@ internal sealed class FaultClock
     /// <summary>No fault was active for at least so long before <paramref name="time"/>.</summary>
     public bool WasQuietFor(long nanos, long time) => IsQuiet && time - QuietSince >= nanos;
 
-    /// <summary>The same, and the cluster had recovered from the faults before: how long that takes depends on the machine.</summary>
+    /// <summary>
+    /// Returns whether the cluster had been both fault-free and recovered for this long. Recovery time depends on the machine.
+    /// </summary>
     public bool WasWellFor(long nanos, long time) => time - wellSince >= nanos;
 }

@@ -6,7 +6,7 @@ namespace GoQueue.History.Checking.Facts;
 /// <summary>How the sending of a message ended.</summary>
 internal enum SendOutcome : byte
 {
-    /// <summary>Nobody sent it, so far.</summary>
+    /// <summary>No send has been recorded yet.</summary>
     NotSent,
     Open,
     Ok,
@@ -45,7 +45,7 @@ internal enum MessageMarks : ushort
     /// <summary>It was seen where its acknowledgement said.</summary>
     SeenAtAck = 32,
 
-    /// <summary>It stands at two offsets; told of once.</summary>
+    /// <summary>The message is at two offsets; reported once.</summary>
     Twice = 64,
 
     Tombstone = 128,
@@ -53,13 +53,13 @@ internal enum MessageMarks : ushort
     /// <summary>A final read has it where it was seen first.</summary>
     FinalAtFirst = 256,
 
-    /// <summary>What was read of it differs from what was sent; told of once.</summary>
+    /// <summary>The content read differs from the content sent; reported once.</summary>
     Differs = 512,
 
     /// <summary>An older epoch of its producer had been fenced before it was sent.</summary>
     Zombie = 1024,
 
-    /// <summary>It took effect in a later transaction; told of once.</summary>
+    /// <summary>The message took effect in a later transaction; reported once.</summary>
     Contaminates = 2048,
 
     /// <summary>It was delivered from a queue.</summary>
@@ -106,7 +106,7 @@ internal sealed class MessageTable
     /// <summary>Valid until the next message is added.</summary>
     public ref MessageFacts this[int number] => ref CollectionsMarshal.AsSpan(facts)[number];
 
-    /// <summary>Its number; a message that was not heard of is added as one that nobody sent.</summary>
+    /// <summary>Returns a message's number. An unknown message is added as not sent.</summary>
     public int Number(MessageId id)
     {
         ref int number = ref CollectionsMarshal.GetValueRefOrAddDefault(numbers, id, out bool exists);

@@ -1,6 +1,6 @@
 namespace GoQueue.History.Checking.Facts;
 
-/// <summary>Small numbers for texts that come again and again: keys, producers, nodes.</summary>
+/// <summary>Interns recurring strings (keys, producers, nodes) as small integers.</summary>
 internal sealed class NameTable
 {
     private readonly Dictionary<string, int> numbers = new(StringComparer.Ordinal);

@@ -31,7 +31,7 @@ internal sealed class OffsetMap<T>
         }
     }
 
-    /// <summary>Without making room.</summary>
+    /// <summary>Returns the value at an offset without allocating a page.</summary>
     public T Get(long offset) => offset >= 0 && pages.TryGetValue(offset >> PageBits, out T[]? page) ? page[offset & (PageSize - 1)] : default;
 
     /// <summary>Offsets with a value other than the default, ascending.</summary>

@@ -1,6 +1,6 @@
 namespace GoQueue.History.Checking.Facts;
 
-/// <summary>Small numbers for partitions, and what all checks need to know of each.</summary>
+/// <summary>Assigns numbers to partitions and stores the facts that all checks share.</summary>
 internal sealed class PartitionTable
 {
     private readonly Dictionary<PartitionName, int> numbers = [];
@@ -33,7 +33,7 @@ internal sealed class PartitionFacts(PartitionName name)
     /// <summary>Message at each offset (number + 1; 0 is nothing known), by acknowledgements of acks=all and by readers.</summary>
     public OffsetMap<int> MessageAt { get; } = new();
 
-    /// <summary>Highest offset acknowledged to anybody with acks=all; -1 for none.</summary>
+    /// <summary>The highest offset acknowledged with acks=all; -1 for none.</summary>
     public long MaxAcknowledged { get; set; } = -1;
 
     /// <summary>Highest offset read in the final reads; -1 for none.</summary>

@@ -3,27 +3,28 @@ using GoQueue.History.Events;
 namespace GoQueue.History.Checking.Facts;
 
 /// <summary>
-/// Whether brokers may go by a wrong time, so that delayed messages come at another one (docs/rules.md DL6). One clock is corrected by the others when it is 5 s off. Of most clocks, a jump ahead is no
-/// excuse: brokers wait for a minute before they believe it. Clocks that run fast are one, and so is a jump for a broker that starts meanwhile.
+/// Tracks when clock faults may excuse early or late delivery (docs/rules.md DL6). Peers correct a single clock once it is 5 s off. A
+/// forward jump of most clocks is no excuse at first, because brokers wait a minute before accepting it. Fast-running clocks are an excuse,
+/// as is a jump for a broker that starts during it.
 /// </summary>
 internal sealed class WrongClocks(int nodes)
 {
     private const long Second = 1_000_000_000;
 
-    /// <summary>So far off a clock counts, and a moment for the answer of the others.</summary>
+    /// <summary>The skew at which a clock is corrected, plus time for the peers to respond.</summary>
     private const long Uncorrected = 6 * Second;
 
-    /// <summary>A little less than brokers wait.</summary>
+    /// <summary>Slightly less than the time that brokers wait before accepting a jump.</summary>
     private const long Believed = 55 * Second;
 
-    /// <summary>Until a clock that is right again counts, and what was due by the wrong one has been seen.</summary>
+    /// <summary>The time for a restored clock to take effect and for messages due by the skewed clock to be observed.</summary>
     private const long Grace = 5 * Second;
 
-    /// <summary>A broker that knew only the wrong clock takes the right one, when that is ahead of it, for a jump.</summary>
+    /// <summary>A broker that knew only a lagging clock treats its correction as a forward jump, and waits before accepting it.</summary>
     private const long Doubt = 65 * Second;
 
-    private readonly Dictionary<int, long> wrong = []; // since when
-    private readonly HashSet<int> making = []; // a drift is said to have begun only when it is 5 s off: before that its node goes by it
+    private readonly Dictionary<int, long> wrong = []; // start time by fault number
+    private readonly HashSet<int> making = []; // A drift is recorded as begun only at 5 s of skew, but affects its node earlier.
     private int others;
     private bool isBelieved;
     private long earlyUntil = -1;
@@ -73,10 +74,10 @@ internal sealed class WrongClocks(int nodes)
         isBelieved = AreMostWrong && (isBelieved || others > 0);
     }
 
-    /// <summary>A message may come so much too early.</summary>
+    /// <summary>Returns whether clock faults excuse a message that is early by this much.</summary>
     public bool MayBeEarly(long time, long by) =>
         isBelieved || time < earlyUntil || (AreMostWrong && wrong.Values.Any(since => time - since > Believed)) || (by < Uncorrected && (wrong.Count + making.Count > 0 || time < slightlyEarlyUntil));
 
-    /// <summary>A message may come late.</summary>
+    /// <summary>Returns whether clock faults excuse a late message.</summary>
     public bool MayBeLate(long time) => wrong.Count > 0 || time < lateUntil;
 }

@@ -3,8 +3,9 @@ using GoQueue.History.Events;
 namespace GoQueue.History.Checking.Groups;
 
 /// <summary>
-/// Who owns what. O2: no commit of an older generation for a partition at which a newer owner has begun; members that keep theirs may not have heard of the newer generation. O3: one
-/// owner in a generation. O5: nobody starts below the commit, or is given what was committed before he asked. O6: no partition without owner for long.
+/// Checks partition ownership. O2: no commit from an older generation is accepted once a newer owner has started on the partition; a member
+/// that keeps its partition may still use an older generation. O3: one owner per generation. O5: no member starts below the committed
+/// offset or receives messages committed before its request. O6: no partition stays unassigned for long.
 /// </summary>
 internal sealed class AssignmentCheck(CheckContext context) : Check(context)
 {
@@ -126,7 +127,8 @@ internal sealed class AssignmentCheck(CheckContext context) : Check(context)
 
             if (position.Offset is not null)
             {
-                Begin(assignment.Group, partition, new Owner(assignment.Member, assignment.Generation, at.Index)); // else it has only heard of it
+                // otherwise the member has not started reading yet
+                Begin(assignment.Group, partition, new Owner(assignment.Member, assignment.Generation, at.Index));
             }
 
             if (position.Offset is { } start && committed.TryGetValue((assignment.Group, partition), out (long Offset, long Event) commit) && start < commit.Offset)

@@ -5,9 +5,9 @@ using GoQueue.History.Linearizability;
 namespace GoQueue.History.Checking.Groups;
 
 /// <summary>
-/// O1: the committed offset of each group and partition is a linearizable register of its commits and resets. O4: it is never higher than all that was committed
-/// or read by the group, and passes no message that the members who committed were not given. Commits of transactions count when the transaction did. A position
-/// may stand behind the broker's own records that follow a commit: as long as no message lies between, it is the same one.
+/// O1: each committed offset is a linearizable register of commits and resets. O4: it never exceeds everything that the group committed or
+/// read, and skips no message that the committing members did not receive. Transactional commits count if their transaction committed.
+/// Offsets separated only by the broker's internal records are equivalent.
 /// </summary>
 internal sealed class CommittedOffsetCheck(CheckContext context) : Check(context)
 {
@@ -121,7 +121,9 @@ internal sealed class CommittedOffsetCheck(CheckContext context) : Check(context
         offsets.UnionWith(records.Select(static record => record.Offset ?? None));
     }
 
-    /// <summary>What a member was given before the offset that it commits is done; what another one was given is not.</summary>
+    /// <summary>
+    /// Marks as processed the messages below the commit that this member received. Deliveries to other members do not count.
+    /// </summary>
     private void Finish(GroupOffsetsValue commit)
     {
         foreach (PartitionPosition at in commit.Offsets)
@@ -197,7 +199,7 @@ internal sealed class CommittedOffsetCheck(CheckContext context) : Check(context
         }
     }
 
-    /// <summary>Known when the whole partition was read at the end.</summary>
+    /// <summary>Returns true if the final read proves that the offset range contains no message.</summary>
     private bool HoldsNoMessage(int partition, long from, long to)
     {
         PartitionFacts facts = Context.Partitions[partition];

@@ -3,14 +3,14 @@ using GoQueue.History.Events;
 namespace GoQueue.History.Checking.Groups;
 
 /// <summary>
-/// O3 across generations: nobody is told to read a partition while another member, which was heard of a moment ago, has not given it back. Judged where no fault was near: a coordinator
-/// that was cut off may have heard of a member when the one that counted did not.
+/// O3 across generations: a partition is not assigned while another member with a recent heartbeat still owns it. Checked only away from
+/// faults, because a partitioned coordinator may accept heartbeats that the current one never saw.
 /// </summary>
 internal sealed class HandoverCheck(CheckContext context) : Check(context)
 {
     private readonly Dictionary<(string Group, int Partition), Holder> holders = [];
     private readonly Dictionary<string, long> heard = new(StringComparer.Ordinal);
-    private readonly HashSet<string> doubtful = new(StringComparer.Ordinal); // heard of so late that it may be on its way out
+    private readonly HashSet<string> doubtful = new(StringComparer.Ordinal); // members whose heartbeat was so late that they may be evicted
 
     private long Session => CheckContext.Nanos(Context.Configuration.SessionMillis);
 
@@ -56,7 +56,7 @@ internal sealed class HandoverCheck(CheckContext context) : Check(context)
             (string, int) key = (told.Group, Number(position));
             if (holders.TryGetValue(key, out Holder holder) && holder.Generation >= told.Generation)
             {
-                continue; // a late answer
+                continue; // a stale response
             }
 
             if (holder.Member is { } other && other != told.Member && !doubtful.Contains(other) && seen.Time - heard.GetValueOrDefault(other, long.MinValue / 2) < Session - Bound

@@ -2,7 +2,9 @@ using GoQueue.History.Events;
 
 namespace GoQueue.History.Checking.Log;
 
-/// <summary>L15: within the bound after the last fault every partition takes and gives messages, by the probes of the final phase.</summary>
+/// <summary>
+/// L15: every partition accepts and delivers messages within the time limit after the last fault, as shown by the final probes.
+/// </summary>
 internal sealed class LivenessCheck(CheckContext context) : Check(context)
 {
     private readonly SortedDictionary<int, Probe> probes = [];

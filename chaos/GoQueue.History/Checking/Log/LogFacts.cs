@@ -4,8 +4,9 @@ using GoQueue.History.Events;
 namespace GoQueue.History.Checking.Log;
 
 /// <summary>
-/// Writes down what was sent, answered and read, for all checks; runs before them. What can be said at once is said here: two messages at one offset (L3),
-/// a read message replaced (L2), a negative offset (L4), a message at two offsets (L5), a body or digest that differs (L7).
+/// Records sends, acknowledgements and reads for the other checks, and runs before them. Also reports what is detectable immediately: two
+/// messages at one offset (L3), a replaced message (L2), a negative offset (L4), a message at two offsets (L5), and a changed body or
+/// digest (L7).
 /// </summary>
 internal sealed class LogFacts(CheckContext context) : Check(context)
 {
@@ -190,7 +191,7 @@ internal sealed class LogFacts(CheckContext context) : Check(context)
         }
     }
 
-    /// <summary>Somebody read this record.</summary>
+    /// <summary>Records that a consumer read this record.</summary>
     private void Observe(HistoryEvent at, int partition, HistoryRecord record, bool isCommitted, MessageMarks how)
     {
         long offset = record.Offset ?? -1;
@@ -261,7 +262,7 @@ internal sealed class LogFacts(CheckContext context) : Check(context)
     {
         if (message.Outcome == SendOutcome.NotSent || message.Has(MessageMarks.Differs))
         {
-            return; // judged at the end: its invocation may lie in a line that was lost
+            return; // checked at the end, because its invocation may be in a lost line
         }
 
         bool isAnotherKey = record.Key is not null && message.Key >= 0 && Context.Keys[message.Key] != record.Key;

@@ -4,8 +4,8 @@ using GoQueue.History.Events;
 namespace GoQueue.History.Checking.Log;
 
 /// <summary>
-/// What the final reads must hold. L1: everything acknowledged, or seen once. L2: everything polled. L4: at the offset acknowledged. L6: nothing refused.
-/// Messages of transactions are judged by their transaction, delayed ones by their schedule.
+/// Checks the final reads. L1: they contain every acknowledged or observed message. L2: they contain every polled message. L4: offsets
+/// match acknowledgements. L6: no rejected message appears. Transactional and delayed messages have their own checks.
 /// </summary>
 internal sealed class LossCheck(CheckContext context) : Check(context)
 {
@@ -47,7 +47,9 @@ internal sealed class LossCheck(CheckContext context) : Check(context)
         }
     }
 
-    /// <summary>Without identity a message may be stored twice (L5, for information), and of the two the one that was acknowledged may be cleaned away before anybody reads it.</summary>
+    /// <summary>
+    /// A non-idempotent send may be stored twice (L5, informational), and cleanup may remove the acknowledged copy before it is read.
+    /// </summary>
     private bool IsPerhapsARepeat(in MessageFacts message) =>
         !message.Has(MessageMarks.Idempotent) && message.SeenPartition == message.Partition && message.SeenOffset > message.AckOffset
         && ((Context.IsCompacted(message.Partition) && message.Key >= 0) || (Context.Partitions[message.Partition] is { WasReadFinally: true } partition && message.AckOffset < partition.FinalStart));
@@ -99,7 +101,9 @@ internal sealed class LossCheck(CheckContext context) : Check(context)
             message.Acks == SendAcks.All || wasSeen ? AnomalyLevel.Error : AnomalyLevel.Information);
     }
 
-    /// <summary>Not gone by retention (judged by L13), nor superseded in a compacted topic.</summary>
+    /// <summary>
+    /// Returns whether a message must still exist: neither retention (checked by L13) nor compaction can have removed it.
+    /// </summary>
     private bool IsExpectedAt(int partition, long offset, in MessageFacts message)
     {
         PartitionFacts facts = Context.Partitions[partition];

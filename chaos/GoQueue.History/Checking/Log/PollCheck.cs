@@ -4,8 +4,9 @@ using GoQueue.History.Events;
 namespace GoQueue.History.Checking.Log;
 
 /// <summary>
-/// Readers go through a partition without gaps and steps back, within one poll (L8) and from poll to poll (L9). An offset left out is a gap only when a reader of
-/// the same isolation ever saw a message there: offsets also go to markers and aborted messages. So gaps are kept and judged at the end.
+/// Checks that consumers neither skip nor rewind within a poll (L8) or between polls (L9). Markers and aborted messages also use offsets,
+/// so a skipped offset is a gap only if a consumer with the same isolation ever saw a message there. Gaps are therefore evaluated at the
+/// end.
 /// </summary>
 internal sealed class PollCheck(CheckContext context) : Check(context)
 {
@@ -216,7 +217,7 @@ internal sealed class PollCheck(CheckContext context) : Check(context)
         }
     }
 
-    /// <summary>What retention took may be left out; whether it might is L13.</summary>
+    /// <summary>Returns the final log start offset. Earlier offsets may be skipped; L13 checks whether their removal was allowed.</summary>
     private static long StartOf(PartitionFacts facts) => facts.FinalStart == long.MaxValue ? 0 : facts.FinalStart;
 
     private readonly record struct Position(long Next, long Event, bool IsRebalanced);

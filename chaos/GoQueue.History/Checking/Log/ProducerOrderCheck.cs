@@ -3,13 +3,15 @@ using GoQueue.History.Events;
 
 namespace GoQueue.History.Checking.Log;
 
-/// <summary>L10: acknowledged sends of one producer to one partition stand in the order they were invoked, and the messages of one send in theirs.</summary>
+/// <summary>
+/// L10: a producer's acknowledged sends to a partition are stored in invocation order, and the messages of one send keep their order.
+/// </summary>
 internal sealed class ProducerOrderCheck(CheckContext context) : Check(context)
 {
     private readonly NameTable producers = new();
     private readonly Dictionary<(int Producer, int Partition), List<Sent>> sends = [];
 
-    /// <summary>What only the leader acknowledged may be lost with it, and later messages then stand lower.</summary>
+    /// <summary>A message acknowledged only by the leader may be lost with it, so later messages may get lower offsets.</summary>
     private AnomalyLevel Level(bool isPromised) => Context.Configuration.IsOrdered && isPromised ? AnomalyLevel.Error : AnomalyLevel.Information;
 
     public override void Completed(HistoryEvent invocation, HistoryEvent outcome)

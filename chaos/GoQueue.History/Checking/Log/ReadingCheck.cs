@@ -3,8 +3,8 @@ using GoQueue.History.Events;
 namespace GoQueue.History.Checking.Log;
 
 /// <summary>
-/// Whether the readers kept up. What they leave out is seen by the final reads only, where much that went wrong before no longer shows, so a run whose readers fell far behind is unknown.
-/// Counts those that still polled after the last fault.
+/// Makes the verdict unknown if consumers lagged too far, because the final reads alone miss many transient anomalies. Counts the consumers
+/// that still polled after the last fault.
 /// </summary>
 internal sealed class ReadingCheck(CheckContext context) : Check(context)
 {

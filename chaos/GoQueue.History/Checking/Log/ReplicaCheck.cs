@@ -4,8 +4,8 @@ using GoQueue.History.Events;
 namespace GoQueue.History.Checking.Log;
 
 /// <summary>
-/// L14: below the lowest end of all of them, every replica of a partition holds the same records and, where files were read, the same batches. And a replica that is in sync
-/// holds everything that is committed: neither what it serves nor its files end below what another serves.
+/// L14: below their lowest end offset, all replicas hold the same records and, where files were read, the same batches. An in-sync replica
+/// must serve and store everything that any other replica serves.
 /// </summary>
 internal sealed class ReplicaCheck(CheckContext context) : Check(context)
 {
@@ -87,7 +87,7 @@ internal sealed class ReplicaCheck(CheckContext context) : Check(context)
         }
     }
 
-    /// <summary>By the newest word of the cluster about the partition; without one, a cluster that said it is well again said so of all its replicas.</summary>
+    /// <summary>Uses the latest observed ISR. Without one, all replicas of a recovered cluster count as in sync.</summary>
     private bool IsInSync(int partition, string node) => inSync.TryGetValue(partition, out var newest) ? newest.InSync.Contains(node) : hasRecovered;
 
     private void CheckEnd(int partition, string node, Replica replica, long committed)
@@ -147,7 +147,7 @@ internal sealed class ReplicaCheck(CheckContext context) : Check(context)
         }
     }
 
-    /// <summary>Not 0: 0 is nothing.</summary>
+    /// <summary>Returns a record's fingerprint. It is never 0, which marks an empty slot.</summary>
     private static ulong Print(HistoryRecord record)
     {
         ulong print = 14695981039346656037;

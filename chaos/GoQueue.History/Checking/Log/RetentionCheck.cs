@@ -5,8 +5,8 @@ using GoQueue.History.Format;
 namespace GoQueue.History.Checking.Log;
 
 /// <summary>
-/// L13: nothing goes before its time, the newest message of each key stays in a compacted topic, and a deleted key does not come back. (Renumbered offsets show
-/// when the second one is read, in <see cref="LogFacts"/>.)
+/// L13: retention removes nothing early, compaction keeps each key's newest message, and a deleted key never reappears.
+/// <see cref="LogFacts"/> detects renumbered offsets.
 /// </summary>
 internal sealed class RetentionCheck(CheckContext context) : Check(context)
 {
@@ -31,8 +31,8 @@ internal sealed class RetentionCheck(CheckContext context) : Check(context)
     }
 
     /// <summary>
-    /// Keys of which nobody knows the newest record: a deletion of unknown outcome may have been stored, and compacted away before anybody saw it; and what a producer
-    /// without identity sent may have arrived a second time, behind later ones.
+    /// Returns the keys whose newest record is unknown. A tombstone with an unknown outcome may have been stored and compacted unseen, and
+    /// a non-idempotent send may have been duplicated after later sends.
     /// </summary>
     private HashSet<(int Partition, int Key)> Uncertain()
     {
@@ -50,7 +50,10 @@ internal sealed class RetentionCheck(CheckContext context) : Check(context)
         return keys;
     }
 
-    /// <summary>Where it surely is or was. What a leader alone acknowledged may be lost with the leader, and another may stand there.</summary>
+    /// <summary>
+    /// Returns the offset at which a message was certainly stored, or -1. A leader-only acknowledgement does not count, because it may be
+    /// lost.
+    /// </summary>
     private static long Offset(in MessageFacts message) =>
         message.SeenOffset >= 0 ? message.SeenOffset : message.Outcome == SendOutcome.Ok && message.Acks == SendAcks.All ? message.AckOffset : -1;
 

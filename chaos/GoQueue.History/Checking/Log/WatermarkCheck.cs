@@ -4,8 +4,9 @@ using GoQueue.History.Events;
 namespace GoQueue.History.Checking.Log;
 
 /// <summary>
-/// Ends of logs as clients are told. L11: an end asked for after an acknowledgement lies above it. L12: what one client is told never goes back.
-/// What comes beside messages is that of the moment: a leader that was deposed and has not heard of it may tell an older end, which is no error. T10: the last stable offset does not stand still below the end for longer than a transaction may live.
+/// Checks reported offsets. L11: an end offset exceeds every offset acknowledged before the request. L12: the offsets reported to one
+/// client never decrease, except that a stale leader may include an older end offset with its messages. T10: the last stable offset does
+/// not stall below the end for longer than a transaction may stay open.
 /// </summary>
 internal sealed class WatermarkCheck(CheckContext context) : Check(context)
 {
@@ -103,7 +104,7 @@ internal sealed class WatermarkCheck(CheckContext context) : Check(context)
         Told before = told.GetValueOrDefault((at.Process, partition));
         told[(at.Process, partition)] = new Told(
             Highest(at, partition, before.End, "end", end, isProved),
-            Highest(at, partition, before.Start, "start", start, isProved: true), // whoever may lead has promised it
+            Highest(at, partition, before.Start, "start", start, isProved: true), // every eligible leader has promised this start offset
             Highest(at, partition, before.Stable, "last stable offset", stable, isProved));
     }
 
@@ -146,10 +147,10 @@ internal sealed class WatermarkCheck(CheckContext context) : Check(context)
 
     private readonly record struct Told(Mark End, Mark Start, Mark Stable);
 
-    /// <summary>The highest one that a client was told, and when last.</summary>
+    /// <summary>The highest offset reported to a client, and when it was last reported.</summary>
     private readonly record struct Mark(long Offset, long Event, long Time);
 
-    /// <param name="Since">When the higher one was told, in nanoseconds.</param>
+    /// <param name="Since">When the higher offset was reported, in nanoseconds.</param>
     private readonly record struct Back(string Text, long[] Events, int Partition, long To, long Since, long Until, bool IsProved);
 
     private readonly record struct Stuck(long At, long Time, long Event, bool IsTold);

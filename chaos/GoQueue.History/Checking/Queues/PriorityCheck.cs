@@ -3,15 +3,18 @@ using GoQueue.History.Events;
 namespace GoQueue.History.Checking.Queues;
 
 /// <summary>
-/// Priorities in queues: each message keeps its own, also when it comes back (Q9), and none gets nothing for long while others are delivered (Q10). What certainly waits is known from answers: a message
-/// after its acknowledgement, or after its first return, until it is handed out.
+/// Checks queue priorities. Q9: a message keeps its priority, even on redelivery. Q10: no priority starves while others are delivered. A
+/// message is known to be waiting from its publish acknowledgement or first nack until its next delivery.
 /// </summary>
 internal sealed class PriorityCheck(CheckContext context) : Check(context)
 {
-    /// <summary>Later messages of a priority that may go before one that waits. A correct queue has none; more than one poll is seen to do it.</summary>
+    /// <summary>
+    /// How many later messages of the same priority may overtake a waiting one. A correct queue allows none; the margin ensures that more
+    /// than one poll shows it.
+    /// </summary>
     private const int MostPassed = 20;
 
-    /// <summary>After so many a message is given up, unless its topic says otherwise.</summary>
+    /// <summary>The default number of delivery attempts before dead-lettering.</summary>
     private const int UsualAttempts = 3;
 
     private readonly Dictionary<int, string> published = []; // by message, here and below
@@ -58,7 +61,8 @@ internal sealed class PriorityCheck(CheckContext context) : Check(context)
                 else
                 {
                     queue.Lost++;
-                    queue.DoubtUntil = outcome.Time + CheckContext.Nanos(receive.LeaseMillis) + ObservationBound; // it may have leased what nobody was told of
+                    // the lost response may have leased messages
+                    queue.DoubtUntil = outcome.Time + CheckContext.Nanos(receive.LeaseMillis) + ObservationBound;
                 }
 
                 break;
@@ -66,7 +70,8 @@ internal sealed class PriorityCheck(CheckContext context) : Check(context)
                 foreach (SettledMessage message in settle.Messages)
                 {
                     int number = Context.Messages.Number(message.Message);
-                    if (returned.Returned.Add(number) && returned.Places.TryGetValue(number, out Place place)) // of a second failure nobody knows whether it was the last
+                    // a second failure may have been the final attempt
+                    if (returned.Returned.Add(number) && returned.Places.TryGetValue(number, out Place place))
                     {
                         returned.Waiting[number] = new WaitingMessage(place, outcome.Time + CheckContext.Nanos(delay), outcome.Index, returned.Lost + Attempts(settle.Topic) - 1);
                     }
@@ -199,12 +204,12 @@ internal sealed class PriorityCheck(CheckContext context) : Check(context)
             if (invocation.Time - since > CheckContext.Nanos(Context.Configuration.StarvationBoundMillis) && !delivered.Any(place => place.Priority == some.Key))
             {
                 gaps.Add(new Gap(partition, some.Key, since, invocation.Time, first.Event, outcome.Index));
-                queue.Served[(partition, some.Key)] = invocation.Time; // once for each such time
+                queue.Served[(partition, some.Key)] = invocation.Time; // report each starvation period once
             }
         }
     }
 
     /// <param name="Since">In nanoseconds, as <paramref name="Until"/>.</param>
-    /// <param name="Waiting">Event from which on something certainly waited.</param>
+    /// <param name="Waiting">The event after which a message was certainly waiting.</param>
     private sealed record Gap(int Partition, string Priority, long Since, long Until, long Waiting, long Event);
 }

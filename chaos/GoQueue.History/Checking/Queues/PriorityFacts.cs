@@ -9,28 +9,31 @@ internal sealed class PriorityFacts
     /// <summary>Messages that were handed out.</summary>
     public Dictionary<int, Place> Places { get; } = [];
 
-    /// <summary>Messages that came back.</summary>
+    /// <summary>Messages that were nacked.</summary>
     public HashSet<int> Returned { get; } = [];
 
-    /// <summary>When a priority of a partition last got something.</summary>
+    /// <summary>The time of the last delivery, by partition and priority.</summary>
     public Dictionary<(int Partition, string Priority), long> Served { get; } = [];
 
-    /// <summary>Receives that are not answered: what they lease does not wait.</summary>
+    /// <summary>The number of receives in flight, which may have leased waiting messages.</summary>
     public int Open { get; set; }
 
-    /// <summary>Receives that were never answered: each may have leased any message, and after so many of them a message is a dead letter that nobody has seen.</summary>
+    /// <summary>
+    /// The number of receives whose response was lost. Each may have leased any message, so enough of them can dead-letter a message
+    /// unseen.
+    /// </summary>
     public int Lost { get; set; }
 
-    /// <summary>Until then messages may be leased to somebody who was never told.</summary>
+    /// <summary>Until this time, a lost response may still hold leases.</summary>
     public long DoubtUntil { get; set; } = -1;
 }
 
-/// <summary>Where a message stands.</summary>
+/// <summary>A message's partition, offset and priority.</summary>
 internal readonly record struct Place(int Partition, long Offset, string Priority);
 
-/// <param name="since">From then on it certainly waits, in nanoseconds.</param>
-/// <param name="known">Event that says so.</param>
-/// <param name="endsWith">Of <see cref="PriorityFacts.Lost"/>: from then on it may have been given up.</param>
+/// <param name="since">The time from which the message is certainly waiting, in nanoseconds.</param>
+/// <param name="known">The event that proves this.</param>
+/// <param name="endsWith">The value of <see cref="PriorityFacts.Lost"/> at which the message may have been dead-lettered.</param>
 internal sealed class WaitingMessage(Place place, long since, long known, int endsWith)
 {
     public int EndsWith => endsWith;

@@ -5,8 +5,8 @@ using GoQueue.History.Format;
 namespace GoQueue.History.Checking.Queues;
 
 /// <summary>
-/// Queues: leases, settlements and where every message is at the end (Q1 to Q8). A lease is known to hold from the answer of its receive to the invocation plus its
-/// length, less the bound of the clocks; before the answer and after that it may or may not.
+/// Checks leases, settlements and the final state of queued messages (Q1 to Q8). A lease certainly holds from the receive's response until
+/// its invocation time plus the lease duration, minus the clock error bound. Outside that interval its state is uncertain.
 /// </summary>
 internal sealed class QueueCheck(CheckContext context) : Check(context)
 {
@@ -106,7 +106,8 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
 
             foreach ((int earlier, int later, long at) in queue.OutOfOrder)
             {
-                if (queue.Message(earlier).DeadLetters == 0 && (queue.DeadLettersEvent is not null || !queue.IsDeleted)) // else nobody knows whether it was given up
+                // otherwise the message may have been dead-lettered
+                if (queue.Message(earlier).DeadLetters == 0 && (queue.DeadLettersEvent is not null || !queue.IsDeleted))
                 {
                     Report("Q7", $"{Id(later)} was delivered while {Id(earlier)} of its key was not settled", [at]);
                 }
@@ -138,7 +139,8 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
     /// <summary>Messages of a key, in the order they were acknowledged.</summary>
     private void Sent(SendValue send)
     {
-        if (Context.Topic(send.Topic) is not { HasOrderedKeys: true } topic || send.Acks != SendAcks.All) // others may be lost, and then nobody ever settles them
+        // other sends may be lost and never settled
+        if (Context.Topic(send.Topic) is not { HasOrderedKeys: true } topic || send.Acks != SendAcks.All)
         {
             return;
         }
@@ -176,7 +178,10 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
         }
     }
 
-    /// <summary>An earlier message of its key came in the same answer: when that one goes back to a group that keeps the order of keys, this one does too.</summary>
+    /// <summary>
+    /// Returns whether the same response has an earlier message with this key. In a key-ordered group, returning that message also returns
+    /// this one.
+    /// </summary>
     private bool IsBehindItsKey(ReceiveValue receive, int number)
     {
         int key = Context.Messages[number].Key;
@@ -200,7 +205,7 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
                 continue;
             }
 
-            // Whichever was given first, it was given before its answer and held until its invocation plus its length.
+            // Whichever lease came first, it was granted before its response and lasted at least until its invocation plus its duration.
             long length = CheckContext.Nanos(outcome.As<ReceiveValue>().LeaseMillis);
             if (outcome.Time < lease.Invoked + lease.Length - ClockBound && lease.Answered < invocation.Time + length - ClockBound && lease.Process != outcome.Process)
             {
@@ -224,11 +229,13 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
         }
     }
 
-    /// <summary>An error, unless a leader may have gone meanwhile that knew of the other lease; which of the two was given first nobody knows.</summary>
+    /// <summary>Reports an error unless a leader change may have lost the other lease. The order of the two leases is unknown.</summary>
     private void ReportUnlessForgotten(string id, string text, in Lease other, HistoryEvent invocation, HistoryEvent outcome, int partition, long offset) =>
         forgettable.Add(new Forgettable(id, text, [other.Event, outcome.Index], partition, offset, Math.Min(other.Invoked, invocation.Time), outcome.Time));
 
-    /// <summary>Earlier messages of the key, acknowledged before this one was sent, must be settled or stand before it in the same answer.</summary>
+    /// <summary>
+    /// Messages with the same key that were acknowledged before this one was sent must be settled, or precede it in the same response.
+    /// </summary>
     private void CheckKeyOrder(QueueFacts queue, int number, HistoryEvent outcome)
     {
         ref readonly MessageFacts message = ref Context.Messages[number];
@@ -395,6 +402,6 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
     }
 
     /// <summary>A finding that a change of the leader may excuse.</summary>
-    /// <param name="Since">When the first of the two was asked for, in nanoseconds.</param>
+    /// <param name="Since">The invocation time of the earlier receive, in nanoseconds.</param>
     private readonly record struct Forgettable(string Id, string Text, long[] Events, int Partition, long Offset, long Since, long Until);
 }

@@ -17,7 +17,7 @@ internal sealed class QueueFacts
 
     public HistoryEvent? LastReceive { get; set; }
 
-    /// <summary>With its topic.</summary>
+    /// <summary>Whether the topic was deleted.</summary>
     public bool IsDeleted { get; set; }
 
     public QueuedFacts Message(int number)
@@ -41,7 +41,7 @@ internal sealed class QueueFacts
     }
 }
 
-/// <summary>Messages of one key in their order; those in front that are settled for good are passed once.</summary>
+/// <summary>The messages of one key, in order. The permanently settled prefix is scanned only once.</summary>
 internal sealed class KeyOrder
 {
     private readonly List<int> messages = [];
@@ -65,12 +65,12 @@ internal sealed class QueuedFacts
 {
     public List<Lease> Known { get; } = [];
 
-    /// <summary>Calls to settle it for good, by ack or reject, that were not refused.</summary>
+    /// <summary>The number of ack and reject calls that did not definitely fail.</summary>
     public int AckCalls { get; set; }
 
     public bool AckInvoked => AckCalls > 0;
 
-    /// <summary>Nobody knows what became of an ack. If it took effect, a later reject finds nothing left to give up.</summary>
+    /// <summary>Whether an ack had an unknown outcome. If it took effect, a later reject has nothing to dead-letter.</summary>
     public bool MayBeAcked { get; set; }
 
     /// <summary>Event of a reject that worked; -1 for none.</summary>
@@ -86,6 +86,6 @@ internal sealed class QueuedFacts
 }
 
 /// <summary>A lease as the client saw it. Times in nanoseconds.</summary>
-/// <param name="IsReleased">Its holder asked to end or change it: it proves no overlap any more.</param>
-/// <param name="IsOpenEnded">Its holder asked for more time, and nobody knows from when on: it proves no end either.</param>
+/// <param name="IsReleased">The holder requested to end or change the lease, so it no longer proves an overlap.</param>
+/// <param name="IsOpenEnded">The holder requested an extension that took effect at an unknown time, so the expiry is unknown.</param>
 internal readonly record struct Lease(string Receipt, int Process, long Invoked, long Answered, long Length, long Event, bool IsReleased, bool IsOpenEnded = false);

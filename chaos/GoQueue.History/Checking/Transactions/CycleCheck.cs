@@ -5,9 +5,9 @@ using GoQueue.History.Graphs;
 namespace GoQueue.History.Checking.Transactions;
 
 /// <summary>
-/// T1 and T4: cycles of dependencies between transactions. Edges: order of writes in a partition (by offsets), who read from whom, and time (one had ended before
-/// the other began, which holds for one process too). A read that did not see a later write proves no order: polls end where they like. So there are no edges from
-/// readers to later writers.
+/// T1 and T4: finds dependency cycles between transactions. The edges are write-write (offset order in a partition), write-read, and
+/// real-time order, which includes process order. There are no anti-dependency edges: a poll may end anywhere, so missing a later write
+/// proves no order.
 /// </summary>
 internal sealed class CycleCheck(CheckContext context) : Check(context)
 {
@@ -38,7 +38,10 @@ internal sealed class CycleCheck(CheckContext context) : Check(context)
         }
     }
 
-    /// <summary>Nodes below the count of transactions are these; above it are moments between which time passes, so that time costs two edges a transaction.</summary>
+    /// <summary>
+    /// Builds the graph. The first nodes are the transactions. The rest are points in time, so that real-time order costs two edges per
+    /// transaction.
+    /// </summary>
     private DependencyGraph Build()
     {
         List<Edge> edges = [];

@@ -3,8 +3,8 @@ using GoQueue.History.Events;
 namespace GoQueue.History.Checking.Transactions;
 
 /// <summary>
-/// T11: a producer with an identity that skipped nothing never hears that its sequence is wrong. It may have skipped something as soon as another send of it was
-/// not acknowledged, until it starts anew. (A repeat that was taken twice is L5.)
+/// T11: an idempotent producer that skipped no sequence never gets a sequence error. After any unacknowledged send it may have skipped one,
+/// until it is reinitialized. A retry that is stored twice is L5.
 /// </summary>
 internal sealed class SequenceCheck(CheckContext context) : Check(context)
 {

@@ -4,8 +4,9 @@ using GoQueue.History.Events;
 namespace GoQueue.History.Checking.Transactions;
 
 /// <summary>
-/// What is visible of each transaction. T2: nothing of an aborted one. T3: all or nothing. T5: nothing before it asked to commit. T6: something of a committed one.
-/// T7: nothing in a later one. T8: nothing of a fenced producer. Feeds the table that the other checks of transactions read, so it stands before them.
+/// Checks transaction visibility. T2: aborted writes are invisible. T3: visibility is atomic. T5: nothing is visible before the commit
+/// request. T6: a committed transaction is visible. T7: no write joins a later transaction. T8: a fenced producer's writes are invisible.
+/// Runs before the other transaction checks, because it fills their table.
 /// </summary>
 internal sealed class TransactionCheck(CheckContext context) : Check(context)
 {
@@ -90,7 +91,10 @@ internal sealed class TransactionCheck(CheckContext context) : Check(context)
         }
     }
 
-    /// <summary>In a partition all messages of a transaction stand before those of the producer's next one. From the last transaction back.</summary>
+    /// <summary>
+    /// Checks, from the last transaction backward, that in each partition a transaction's messages precede those of the producer's next
+    /// transaction.
+    /// </summary>
     private void CheckLaterOnes()
     {
         Dictionary<(int Producer, int Partition), (long Offset, int Message)> firstOfLater = [];

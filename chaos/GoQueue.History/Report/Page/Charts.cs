@@ -5,8 +5,8 @@ using System.Text.Json;
 namespace GoQueue.History.Report.Page;
 
 /// <summary>
-/// The pictures of a trial over one axis of time: latency of writes, what ended each second, whether each partition took writes; with the faults behind all of them. Shapes
-/// are SVG that stretches with the page; words are HTML on top, so that they stay legible at any width. Colours are classes of the style sheet.
+/// Renders a trial's charts on a shared time axis: write latency, throughput and per-partition availability, with faults shaded. Shapes are
+/// stretchable SVG, and labels are HTML overlays that stay legible at any width. Colors come from CSS classes.
 /// </summary>
 internal sealed class Charts
 {
@@ -61,7 +61,7 @@ internal sealed class Charts
         }
 
         HtmlText tags = new();
-        double[] freeFrom = new double[3]; // rows, so that faults that overlap can be told apart
+        double[] freeFrom = new double[3]; // separate rows for overlapping faults
         int rows = 1;
         foreach (FaultReport fault in trial.Faults)
         {
@@ -228,7 +228,7 @@ internal sealed class Charts
         return (Math.Clamp(left, 0, 100), Math.Clamp(right, 0, 100));
     }
 
-    /// <summary>For the line under the pictures that tells what is pointed at.</summary>
+    /// <summary>Returns the JSON data for the hover line below the charts.</summary>
     private string Data()
     {
         using MemoryStream bytes = new();
@@ -237,7 +237,7 @@ internal sealed class Charts
             json.WriteStartObject();
             json.WriteNumber("from", Math.Round(from.TotalSeconds, 3));
             json.WriteNumber("width", width.TotalSeconds);
-            json.WriteStartArray("bins"); // writes, reads, refused, unknown, half, 99 %, longest
+            json.WriteStartArray("bins"); // writes, reads, failed, unknown, p50, p99, max
             foreach (Column column in columns)
             {
                 json.WriteStartArray();
@@ -293,7 +293,7 @@ internal sealed class Charts
                 [.. Enumerable.Range(0, partitions).Select(partition => Worst(bins.Select(bin => bin.Partitions[partition])))]);
         }
 
-        /// <summary>A stop is not to vanish because the picture is small.</summary>
+        /// <summary>Merges bins by their worst state, so that downsampling never hides an outage.</summary>
         private static Availability Worst(IEnumerable<Availability> states) => states.Where(static state => state != Availability.Idle).DefaultIfEmpty(Availability.Idle).Min();
     }
 }

@@ -2,13 +2,13 @@ using GoQueue.History.Checking;
 
 namespace GoQueue.History.Report.Page;
 
-/// <summary>What was found, with the operations and log lines that show it; and why something could not be judged.</summary>
+/// <summary>Renders the findings with their events and log lines, and the reasons for an unknown verdict.</summary>
 internal static class FindingSections
 {
-    /// <summary>Kinds of findings with their evidence; of more only the trial's list tells.</summary>
+    /// <summary>The maximum number of anomalies shown with evidence. Others appear only in their trial's list.</summary>
     private const int MaxFindings = 40;
 
-    /// <summary>Characters of the page from which on findings are told without their surroundings.</summary>
+    /// <summary>The page length in characters after which findings are shown without context.</summary>
     private const int MaxLength = 600_000;
 
     public static void Write(HtmlText page, RunReport run)

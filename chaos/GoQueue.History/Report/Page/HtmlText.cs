@@ -11,14 +11,14 @@ internal sealed class HtmlText
 
     public int Size => text.Length;
 
-    /// <summary>Markup of our own.</summary>
+    /// <summary>Appends trusted markup.</summary>
     public HtmlText Tag(string markup)
     {
         text.Append(markup);
         return this;
     }
 
-    /// <summary>Anything that came from elsewhere.</summary>
+    /// <summary>Appends HTML-encoded text.</summary>
     public HtmlText Text(string words)
     {
         text.Append(WebUtility.HtmlEncode(words));

@@ -3,8 +3,8 @@ using GoQueue.History.Checking;
 namespace GoQueue.History.Report.Page;
 
 /// <summary>
-/// The page about a run: one file that needs nothing else, for light and dark screens and for phones. What matters comes first: the verdict, what was broken, what was
-/// claimed; then each trial with its pictures; then what ran and how it was judged.
+/// Renders a run's report as one self-contained, responsive HTML file with light and dark themes. It shows the verdict, violations and
+/// guarantees, then each trial with its charts, then the setup and the checks used.
 /// </summary>
 public static class ReportPage
 {

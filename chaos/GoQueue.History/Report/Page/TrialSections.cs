@@ -7,7 +7,10 @@ namespace GoQueue.History.Report.Page;
 /// <summary>The table of trials, and one part for each with its pictures and its faults.</summary>
 internal static class TrialSections
 {
-    /// <summary>Characters for the parts of all trials; what is beyond it is in the table only, sound trials first. The page stays below 2 MB.</summary>
+    /// <summary>
+    /// The character budget for trial sections, which keeps the page below 2 MB. Trials that do not fit, valid ones first, appear only in
+    /// the table.
+    /// </summary>
     private const int MaxLength = 1_200_000;
 
     public static void Write(HtmlText page, RunReport run)

@@ -4,13 +4,13 @@ using GoQueue.Metadata.Quorum;
 
 namespace GoQueue.Broker.Controller;
 
-/// <summary>The cluster as the asked node sees it.</summary>
+/// <summary>The cluster as seen by the responding node.</summary>
 public sealed record ClusterInfo
 {
-    /// <summary>Null until it is formed.</summary>
+    /// <summary>Null until the cluster is formed.</summary>
     public required string? ClusterId { get; init; }
 
-    /// <summary>The asked node.</summary>
+    /// <summary>The responding node.</summary>
     public required NodeId Self { get; init; }
 
     /// <summary>Null while none is known.</summary>
@@ -18,7 +18,7 @@ public sealed record ClusterInfo
 
     public required QuorumStatus Quorum { get; init; }
 
-    /// <summary>Of the metadata.</summary>
+    /// <summary>The metadata version.</summary>
     public required long Version { get; init; }
 
     public required int BrokerCount { get; init; }
@@ -28,35 +28,35 @@ public sealed record ClusterInfo
     public required int PartitionCount { get; init; }
 }
 
-/// <summary>What is wrong.</summary>
+/// <summary>A summary of cluster health.</summary>
 public sealed record ClusterHealth
 {
-    /// <summary>Nothing of the below is.</summary>
+    /// <summary>True if there is a controller, no broker is fenced, and no partition is offline or under-replicated.</summary>
     public bool IsHealthy => HasController && FencedBrokers.Count == 0 && OfflinePartitions == 0 && UnderReplicatedPartitions == 0;
 
     public required bool HasController { get; init; }
 
-    /// <summary>Registered and not there.</summary>
+    /// <summary>Brokers that are registered but unavailable.</summary>
     public required IReadOnlyList<NodeId> FencedBrokers { get; init; }
 
-    /// <summary>Nobody leads: neither read nor written.</summary>
+    /// <summary>Partitions without a leader, which serve no reads or writes.</summary>
     public required int OfflinePartitions { get; init; }
 
-    /// <summary>Led, with fewer in sync than must be: acks=all is refused.</summary>
+    /// <summary>Online partitions whose ISR is below the minimum, so that acks=all is rejected.</summary>
     public required int UnderMinInSyncPartitions { get; init; }
 
-    /// <summary>Led, with fewer in sync than replicas that stay.</summary>
+    /// <summary>Online partitions whose ISR is smaller than their target replica set.</summary>
     public required int UnderReplicatedPartitions { get; init; }
 
-    /// <summary>Led by another than the preferred replica.</summary>
+    /// <summary>Partitions not led by their preferred replica.</summary>
     public required int NotPreferredPartitions { get; init; }
 
     public required int ReassigningPartitions { get; init; }
 
-    /// <summary>Choices that may have cost records, since the cluster was formed.</summary>
+    /// <summary>The number of events that may have lost records since the cluster was formed.</summary>
     public required long UncleanEvents { get; init; }
 }
 
-/// <summary>One broker and what it has.</summary>
+/// <summary>A broker with its roles and its replica and leader counts.</summary>
 /// <param name="Quorum">Null when it is no member of the metadata quorum.</param>
 public sealed record BrokerInfo(BrokerImage Broker, bool IsController, QuorumRole? Quorum, int Replicas, int Leaders);

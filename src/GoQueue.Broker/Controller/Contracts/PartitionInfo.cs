@@ -11,7 +11,7 @@ public sealed record PartitionInfo(TopicPartition Id, string TopicName, int MinI
     public bool IsUnderMinInSync => Partition.InSync.Count < MinInSync;
 }
 
-/// <summary>Which partitions are asked for; all conditions together.</summary>
+/// <summary>Selects the partitions that match all given conditions.</summary>
 public sealed record PartitionFilter
 {
     public static readonly PartitionFilter All = new();
@@ -19,15 +19,15 @@ public sealed record PartitionFilter
     /// <summary>Null for every topic.</summary>
     public string? Topic { get; init; }
 
-    /// <summary>With a replica there; null for any.</summary>
+    /// <summary>Selects partitions with a replica on this node; null for any.</summary>
     public NodeId? Node { get; init; }
 
-    /// <summary>Only those that nobody leads.</summary>
+    /// <summary>Selects only partitions without a leader.</summary>
     public bool IsOffline { get; init; }
 
-    /// <summary>Only those with fewer in sync than replicas.</summary>
+    /// <summary>Selects only under-replicated partitions.</summary>
     public bool IsUnderReplicated { get; init; }
 
-    /// <summary>Only those that move.</summary>
+    /// <summary>Selects only partitions being reassigned.</summary>
     public bool IsReassigning { get; init; }
 }

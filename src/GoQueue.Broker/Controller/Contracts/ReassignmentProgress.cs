@@ -3,24 +3,24 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Controller;
 
-/// <summary>How far the moves of replicas are.</summary>
+/// <summary>The progress of replica reassignments.</summary>
 public sealed record ReassignmentProgress
 {
-    /// <summary>Partitions that began to move since none did.</summary>
+    /// <summary>The number of reassignments started since none was running.</summary>
     public required int Total { get; init; }
 
-    /// <summary>Of them those that have arrived or were turned back.</summary>
+    /// <summary>The number of those that have completed or were cancelled.</summary>
     public int Done => Total - Moving.Count;
 
-    /// <summary>Bound for each broker, in and out; 0 for none.</summary>
+    /// <summary>The throttle per broker and direction; 0 is unlimited.</summary>
     public required long BytesPerSecond { get; init; }
 
     public required IReadOnlyList<MovingPartition> Moving { get; init; }
 
-    /// <summary>What all added replicas still lack together, about; null while the leader of any of them was not asked or did not answer.</summary>
+    /// <summary>The estimated remaining bytes of all added replicas; null if any leader's report is missing.</summary>
     public long? BytesLeft => Moving.All(moving => moving.Arriving is not null) ? Moving.Sum(moving => moving.Arriving!.Sum(replica => replica.BytesLeft)) : null;
 
-    /// <summary>About how long it takes if it goes on as it went so far; null when that is not known, or nothing arrives.</summary>
+    /// <summary>The estimated remaining time at the average rate so far; null if unknown or stalled.</summary>
     public TimeSpan? TimeLeft
     {
         get
@@ -31,14 +31,14 @@ public sealed record ReassignmentProgress
     }
 }
 
-/// <summary>One partition on the move.</summary>
-/// <param name="CaughtUp">Of those added: in sync already.</param>
+/// <summary>A partition being reassigned.</summary>
+/// <param name="CaughtUp">The added replicas that are already in sync.</param>
 public sealed record MovingPartition(TopicPartition Id, string TopicName, NodeList Target, NodeList Adding, NodeList Removing, NodeList CaughtUp)
 {
-    /// <summary>The added replicas that are not in sync yet, as the leader sees them; null when it was not asked or did not answer.</summary>
+    /// <summary>The leader's report on added replicas that are not yet in sync; null if there is no report.</summary>
     public IReadOnlyList<ArrivingReplica>? Arriving { get; init; }
 }
 
-/// <summary>Where a partition is to be.</summary>
+/// <summary>A partition's target replicas.</summary>
 /// <param name="Replicas">In order of preference.</param>
 public sealed record WantedReplicas(string Topic, int Partition, NodeList Replicas);

@@ -1,6 +1,8 @@
 namespace GoQueue.Broker.Delayed;
 
-/// <summary>Who publishes, cancels or moves delayed messages.</summary>
-/// <param name="Name">Of a user, or an address; empty or null when nobody says.</param>
-/// <param name="IsAlwaysRecorded">Also where the topic records no lives of messages. For what people do, one message at a time.</param>
+/// <summary>The caller that publishes, cancels or reschedules delayed messages.</summary>
+/// <param name="Name">A user name or address; null or empty if unknown.</param>
+/// <param name="IsAlwaysRecorded">
+/// Whether to trace the change even if the topic has tracing off. Intended for manual changes to single messages.
+/// </param>
 public readonly record struct ChangeAuthor(string? Name, bool IsAlwaysRecorded);

@@ -1,9 +1,9 @@
 namespace GoQueue.Broker.Delayed;
 
-/// <summary>What delayed messages of a topic came to.</summary>
-/// <param name="Pending">Those that wait.</param>
-/// <param name="Delivered">Those that were delivered, ever.</param>
-/// <param name="P50Millis">Half of them were not later than this, since their leaders began. An eighth too much at most.</param>
-/// <param name="P99Millis">99 of 100 were not.</param>
-/// <param name="MaxMillis">None was.</param>
+/// <summary>A topic's delayed-message statistics.</summary>
+/// <param name="Pending">The number of undelivered messages.</param>
+/// <param name="Delivered">The total number of delivered messages.</param>
+/// <param name="P50Millis">The median lateness measured by the current leaders. Overestimates by at most one eighth.</param>
+/// <param name="P99Millis">The 99th percentile of lateness.</param>
+/// <param name="MaxMillis">The maximum lateness.</param>
 public readonly record struct DelayFigures(long Pending, long Delivered, long P50Millis, long P99Millis, long MaxMillis);

@@ -4,10 +4,13 @@ using GoQueue.Core.Records;
 namespace GoQueue.Broker.Delayed;
 
 /// <summary>A message that is to become visible later.</summary>
-/// <param name="DeliverAt">Not before; a time that has passed means at once.</param>
+/// <param name="DeliverAt">The earliest delivery time. A past time delivers immediately.</param>
 /// <param name="Batch">A record batch with this one message.</param>
 public readonly record struct DelayedMessage(UnixMillis DeliverAt, ReadOnlyMemory<byte> Batch)
 {
-    /// <summary>By which a repeat is recognised within the topic's window, as that of a message that is not delayed. One with a schedule key too is published alone. None: it is stored each time.</summary>
+    /// <summary>
+    /// The id for deduplication within the topic's window, as for normal messages. None disables deduplication. A message with both an id
+    /// and a schedule key must be published alone.
+    /// </summary>
     public IdHash Id { get; init; }
 }

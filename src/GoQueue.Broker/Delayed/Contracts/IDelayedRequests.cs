@@ -4,45 +4,59 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Delayed;
 
-/// <summary>Messages that are published now and delivered later, wherever their partition is led.</summary>
+/// <summary>Delayed-message operations, routed to the partition leaders.</summary>
 public interface IDelayedRequests
 {
-    /// <summary>The time from which a delay counts: of this node, or of the cluster when this node's clock is wrong.</summary>
+    /// <summary>The time from which delays count: local time, or cluster time if the local clock is skewed.</summary>
     UnixMillis Now { get; }
 
-    /// <summary>The same, but what it schedules, cancels and moves takes effect when the transaction is committed.</summary>
+    /// <summary>Returns a view whose schedule, cancel and move operations take effect when the transaction commits.</summary>
     IDelayedRequests In(ProducerIdentity transaction);
 
-    /// <summary>The same, but what it schedules names its producer, and the history of what it cancels and moves says who did it.</summary>
+    /// <summary>Returns a view that records the author on scheduled messages and in the traces of cancelled or moved ones.</summary>
     IDelayedRequests By(ChangeAuthor author);
 
     /// <summary>
-    /// Stores the messages; committed when it is answered. One with a schedule key (<see cref="Core.Records.DelayHeaders.ScheduleKey"/>) takes the place of what waits under it in the partition. The receipt's offset names the first of them, the others follow it. Codes: those of a publish.
+    /// Stores the messages and completes on commit. A message with a schedule key (<see cref="Core.Records.DelayHeaders.ScheduleKey"/>)
+    /// replaces the partition's pending message with that key. The messages get consecutive offsets, starting at the receipt's. Errors:
+    /// those of a publish.
     /// </summary>
-    /// <param name="knownPartitions">As of a <see cref="PublishRequest"/>: when others have some of the keys by now, nothing is stored, the code is PreconditionFailed, and the receipt names messages that are there already.</param>
+    /// <param name="knownPartitions">
+    /// See <see cref="PublishRequest"/>. If some keys have moved to other partitions, nothing is stored, the error is PreconditionFailed,
+    /// and the receipt lists the duplicates.
+    /// </param>
     ValueTask<PublishReceipt> ScheduleAsync(TopicPartition partition, IReadOnlyList<DelayedMessage> messages, int knownPartitions = 0);
 
-    /// <summary>The next messages of a topic that are due, by their time.</summary>
+    /// <summary>Lists a topic's next pending messages by due time.</summary>
     ValueTask<Result<WaitingMessages>> ListAsync(TopicImage topic, int maxMessages, CancellationToken cancellationToken);
 
-    /// <summary>Those of one partition that are due behind the one that is due at <paramref name="after"/> with the offset <paramref name="last"/>, by their time. Read on until none comes: an answer has a bound in bytes, too.</summary>
+    /// <summary>
+    /// Lists a partition's pending messages by due time, starting after due time <paramref name="after"/> and offset
+    /// <paramref name="last"/>. Responses are also limited in bytes, so page until one is empty.
+    /// </summary>
     ValueTask<Result<WaitingMessages>> ListAsync(TopicPartition partition, UnixMillis after, Offset last, int maxMessages, CancellationToken cancellationToken);
 
-    /// <summary>How many of a topic wait and were delivered, and how late.</summary>
+    /// <summary>Returns a topic's pending count, delivered count and lateness.</summary>
     ValueTask<Result<DelayFigures>> DescribeAsync(TopicImage topic, CancellationToken cancellationToken);
 
-    /// <summary>One message. Codes: AlreadyDelivered.</summary>
+    /// <summary>Gets one pending message. Errors: AlreadyDelivered.</summary>
     ValueTask<Result<WaitingMessage>> GetAsync(TopicPartition partition, Offset offset, CancellationToken cancellationToken);
 
-    /// <summary>The message that waits under a schedule key, in whichever partition. Codes: InvalidArgument, AlreadyDelivered (it was, or there never was one).</summary>
+    /// <summary>
+    /// Finds the pending message with a schedule key in any partition. Errors: InvalidArgument, AlreadyDelivered (also if it never
+    /// existed).
+    /// </summary>
     ValueTask<Result<WaitingMessage>> FindAsync(TopicImage topic, string scheduleKey, CancellationToken cancellationToken);
 
-    /// <summary>Cancels or moves what waits under a schedule key: by its position, which is looked up again when another message took its place meanwhile. Codes: as for finding it.</summary>
+    /// <summary>
+    /// Cancels or moves the message with a schedule key. Repeats the lookup if the message is replaced concurrently. Errors: those of
+    /// <c>FindAsync</c>.
+    /// </summary>
     ValueTask<Error> ChangeAsync(TopicImage topic, string scheduleKey, Func<TopicPartition, Offset, ValueTask<Error>> change, CancellationToken cancellationToken);
 
-    /// <summary>The message is never delivered once this is answered. Repeating it is answered like the first time. Codes: AlreadyDelivered.</summary>
+    /// <summary>Cancels a message, which is never delivered after this succeeds. Idempotent. Errors: AlreadyDelivered.</summary>
     ValueTask<Error> CancelAsync(TopicPartition partition, Offset offset, CancellationToken cancellationToken);
 
-    /// <summary>The message is delivered at another time, under the same offset until then. Codes: AlreadyDelivered.</summary>
+    /// <summary>Changes a message's delivery time. It keeps its offset until delivery. Errors: AlreadyDelivered.</summary>
     ValueTask<Error> MoveAsync(TopicPartition partition, Offset offset, UnixMillis deliverAt, CancellationToken cancellationToken);
 }

@@ -3,29 +3,32 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Delayed;
 
-/// <summary>Recurring schedules: each belongs to a topic and publishes its message there again and again, wherever the partition is led.</summary>
+/// <summary>
+/// Operations on recurring schedules, routed to the partition leaders. Each schedule periodically publishes a message to its topic.
+/// </summary>
 public interface IScheduleRequests
 {
-    /// <summary>The same, but the schedules that it makes name their producer: a user, or an address.</summary>
+    /// <summary>Returns a view that records the given user or address as the producer of new schedules.</summary>
     IScheduleRequests By(string? producer);
 
     /// <summary>
-    /// Makes a schedule. Doing it again with the same rule and message is answered like the first time. Codes: InvalidArgument, ScheduleAlreadyExists, TooManySchedules, MessageTooLarge, those of a publish.
+    /// Creates a schedule. Idempotent for the same rule and message. Errors: InvalidArgument, ScheduleAlreadyExists, TooManySchedules,
+    /// MessageTooLarge, and those of a publish.
     /// </summary>
-    /// <param name="partition">None: that of the message's key, or one that follows from the name.</param>
+    /// <param name="partition">Null chooses the partition by message key, or else by schedule name.</param>
     /// <param name="batch">A record batch with the message.</param>
     ValueTask<Result<ScheduleDescription>> CreateAsync(TopicImage topic, string name, ScheduleRule rule, PartitionIndex? partition, ReadOnlyMemory<byte> batch, CancellationToken cancellationToken);
 
-    /// <summary>All of a topic, by name, without their messages.</summary>
+    /// <summary>Lists a topic's schedules by name, without their messages.</summary>
     ValueTask<Result<ScheduleDescription[]>> ListAsync(TopicImage topic, CancellationToken cancellationToken);
 
-    /// <summary>One with its message. Codes: UnknownSchedule.</summary>
+    /// <summary>Gets a schedule with its message. Errors: UnknownSchedule.</summary>
     ValueTask<Result<ScheduleDescription>> GetAsync(TopicImage topic, string name, CancellationToken cancellationToken);
 
-    /// <summary>The schedule publishes nothing once this is answered. Codes: UnknownSchedule.</summary>
+    /// <summary>Deletes a schedule, which publishes nothing after this succeeds. Errors: UnknownSchedule.</summary>
     ValueTask<Error> DeleteAsync(TopicImage topic, string name, CancellationToken cancellationToken);
 
-    /// <summary>The next times of a rule, whether there is such a schedule or not. Codes: InvalidArgument.</summary>
-    /// <param name="first">The run that waits, when there is such a schedule; else it begins now.</param>
+    /// <summary>Returns a rule's next occurrences. The schedule need not exist. Errors: InvalidArgument.</summary>
+    /// <param name="first">The pending run of an existing schedule; null starts from now.</param>
     Result<UnixMillis[]> Preview(ScheduleRule rule, UnixMillis? first, int count);
 }

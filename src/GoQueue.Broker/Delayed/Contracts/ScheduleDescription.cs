@@ -8,6 +8,6 @@ namespace GoQueue.Broker.Delayed;
 /// <param name="Batch">A record batch with its message; empty in a list.</param>
 public sealed record ScheduleDescription(string Name, PartitionIndex Partition, ScheduleRule Rule, UnixMillis NextRun, ReadOnlyMemory<byte> Batch)
 {
-    /// <summary>Who made it: a user, or an address. Null when that is not known.</summary>
+    /// <summary>The user or address that created the schedule; null if unknown.</summary>
     public string? Producer { get; init; }
 }

@@ -2,7 +2,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Delayed;
 
-/// <summary>When a recurring schedule is due: every so often, or by a cron expression.</summary>
+/// <summary>A schedule's recurrence: a fixed interval or a cron expression.</summary>
 public sealed record ScheduleRule
 {
     /// <summary>Milliseconds from one run to the next; 0 with a cron expression.</summary>
@@ -17,6 +17,6 @@ public sealed record ScheduleRule
     /// <summary>IANA name of the zone that the cron expression is read in; empty is UTC.</summary>
     public string TimeZone { get; init; } = string.Empty;
 
-    /// <summary>No run before it; with an interval the first run is then. None: from now on.</summary>
+    /// <summary>The earliest run time, and the first run of an interval schedule. None starts now.</summary>
     public UnixMillis StartAt { get; init; } = UnixMillis.None;
 }

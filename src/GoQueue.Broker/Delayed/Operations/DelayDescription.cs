@@ -4,7 +4,7 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Broker.Delayed.Operations;
 
-/// <summary>What a leader says of the delayed messages of its partition.</summary>
+/// <summary>Encodes the request and response for a partition's delayed-message statistics.</summary>
 internal static class DelayDescription
 {
     public static readonly PartitionOperation Question = new(OperationKind.DescribeDelays, default) { IsRepeatable = true };
@@ -18,7 +18,7 @@ internal static class DelayDescription
         return OperationReply.Of(to.WrittenMemory);
     }
 
-    /// <summary>Adds how late they were to the counts. Null when it is no such answer.</summary>
+    /// <summary>Parses the response and merges its lateness into the given histogram. Returns null if it is malformed.</summary>
     public static (long Pending, long Delivered)? Read(ReadOnlySpan<byte> body, LatenessCounts lateness)
     {
         FieldReader from = new(body);

@@ -7,13 +7,13 @@ using GoQueue.Partitions.Schedule;
 
 namespace GoQueue.Broker.Delayed.Operations;
 
-/// <summary>A recurring schedule that is to be made.</summary>
+/// <summary>A request to create a recurring schedule.</summary>
 internal sealed record RecurringOrder(string Name, ScheduleRule Rule, ReadOnlyMemory<byte> Batch)
 {
-    /// <summary>Who makes it, in UTF-8; empty when nobody says.</summary>
+    /// <summary>The creator's name in UTF-8; empty if unknown.</summary>
     public ReadOnlyMemory<byte> Producer { get; init; }
 
-    /// <summary>Repeating it is answered like the first time.</summary>
+    /// <summary>Encodes the request as an idempotent operation.</summary>
     public PartitionOperation ToOperation()
     {
         ArrayBufferWriter<byte> to = new();
@@ -35,8 +35,8 @@ internal sealed record RecurringOrder(string Name, ScheduleRule Rule, ReadOnlyMe
     }
 }
 
-/// <summary>Which recurring schedules a partition has, or the end of one.</summary>
-/// <param name="Name">Empty: all.</param>
+/// <summary>A request to list a partition's recurring schedules or to delete one.</summary>
+/// <param name="Name">The schedule name; empty selects all.</param>
 internal readonly record struct RecurringQuestion(string Name)
 {
     private const int Head = 2 + 4 + 8 + 4 + 4;
@@ -55,7 +55,7 @@ internal readonly record struct RecurringQuestion(string Name)
         return from.IsAtEnd ? question : null;
     }
 
-    /// <param name="hasMessages">Their messages too.</param>
+    /// <param name="hasMessages">Whether to include each schedule's message.</param>
     public static OperationReply Reply(IReadOnlyCollection<RecurringSchedule> schedules, bool hasMessages)
     {
         ArrayBufferWriter<byte> to = new();

@@ -6,11 +6,11 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Broker.Delayed.Operations;
 
-/// <summary>What is to become of a message that waits.</summary>
-/// <param name="DeliverAt">Its new time; none: it is cancelled.</param>
+/// <summary>A request to reschedule or cancel a delayed message.</summary>
+/// <param name="DeliverAt">The new delivery time; None cancels the message.</param>
 internal readonly record struct ScheduleChange(Offset Id, UnixMillis DeliverAt)
 {
-    /// <summary>Who wants it, for the history of the message.</summary>
+    /// <summary>The requester, recorded in the message trace.</summary>
     public ChangeAuthor By { get; init; }
 
     public PartitionOperation ToOperation()

@@ -6,16 +6,18 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Broker.Delayed.Operations;
 
-/// <summary>Messages for one partition that are delivered later.</summary>
+/// <summary>Encodes the request and response for publishing delayed messages to one partition.</summary>
 internal static class ScheduleOrder
 {
     private const int MessageHead = 8 + 4 + 4 + 8;
     private const int RepeatBytes = 4 + 8 + 8;
-    private const int Misplaced = -1; // in the place of the replicas
+    private const int Misplaced = -1; // sentinel in the replica count field
 
-    /// <param name="knownPartitions">Of the topic when the keys of the messages were in the partition; 0: the messages are for this one, whoever has their keys.</param>
-    /// <param name="producer">Who publishes them, in UTF-8; empty when nobody says.</param>
-    /// <param name="to">Empty; holds the body.</param>
+    /// <param name="knownPartitions">
+    /// Partition count the sender used to route the keys; 0 targets this partition regardless of the keys.
+    /// </param>
+    /// <param name="producer">The publisher's name in UTF-8; empty if unknown.</param>
+    /// <param name="to">An empty buffer that receives the body.</param>
     public static PartitionOperation Write(PooledBytes to, IReadOnlyList<DelayedMessage> messages, int knownPartitions = 0, ReadOnlySpan<byte> producer = default)
     {
         to.GetSpan((3 * sizeof(int)) + producer.Length + messages.Sum(static message => MessageHead + message.Batch.Length));
@@ -41,7 +43,7 @@ internal static class ScheduleOrder
         return new PartitionOperation(OperationKind.ScheduleMessages, to.Memory);
     }
 
-    /// <summary>The batches are parts of the body.</summary>
+    /// <summary>Parses the request. The returned batches are slices of the body.</summary>
     public static DelayedMessage[]? Read(ReadOnlyMemory<byte> body, out int knownPartitions, out byte[] producer)
     {
         FieldReader from = new(body.Span);
@@ -57,11 +59,12 @@ internal static class ScheduleOrder
         knownPartitions = hasMore ? from.ReadInt32() : 0;
         bool hasProducer = !from.IsAtEnd;
         producer = hasProducer ? from.ReadBlob(ProducerHeader.MaxBytes).ToArray() : [];
-        bool isNeeded = hasProducer ? knownPartitions >= 0 && producer.Length > 0 : (knownPartitions > 0) == hasMore; // what is left out when it says nothing
+        // optional fields must be omitted when empty
+        bool isNeeded = hasProducer ? knownPartitions >= 0 && producer.Length > 0 : (knownPartitions > 0) == hasMore;
         return from.IsAtEnd && messages.Length > 0 && isNeeded ? messages : null;
     }
 
-    /// <param name="receipt">Stored, or refused because the keys are elsewhere.</param>
+    /// <param name="receipt">A success, or a rejection because the keys belong to another partition.</param>
     public static OperationReply Reply(in PublishReceipt receipt)
     {
         ArrayBufferWriter<byte> to = new(32);

@@ -6,12 +6,12 @@ using GoQueue.Partitions.Schedule;
 
 namespace GoQueue.Broker.Delayed.Operations;
 
-/// <summary>Which messages wait in a partition.</summary>
-/// <param name="Id">Only this one; none for all.</param>
-/// <param name="Key">Only the one with this schedule key; empty for all.</param>
+/// <summary>A query for a partition's pending delayed messages.</summary>
+/// <param name="Id">Selects one message; None selects all.</param>
+/// <param name="Key">Selects the message with this schedule key; empty selects all.</param>
 internal readonly record struct ScheduleQuestion(Offset Id, int MaxMessages, ReadOnlyMemory<byte> Key = default)
 {
-    /// <summary>Of all: only those behind this one.</summary>
+    /// <summary>When listing all messages, starts after this key.</summary>
     public PendingKey After { get; init; } = ScheduleKeys.BeforeFirst;
 
     private const int MessageHead = 8 + 8 + 4;

@@ -5,7 +5,7 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Broker.Delayed.Operations;
 
-/// <summary>The rule of a recurring schedule in its record and in calls between nodes (docs/internals/state-records.md).</summary>
+/// <summary>Encodes a schedule's recurrence rule for state records and peer requests (docs/internals/state-records.md).</summary>
 internal static class ScheduleRules
 {
     private const int MaxText = 1000;
@@ -29,7 +29,7 @@ internal static class ScheduleRules
         return to.WrittenSpan.ToArray();
     }
 
-    /// <summary>Bytes that make no sense are a rule without interval and expression, which is refused where rules are checked.</summary>
+    /// <summary>Parses a rule. Malformed bytes yield an empty rule, which fails validation.</summary>
     public static ScheduleRule Read(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);

@@ -4,15 +4,15 @@ using GoQueue.Partitions.Schedule;
 
 namespace GoQueue.Broker.Delayed.Recurring;
 
-/// <summary>What is delivered in one write: messages, and the next runs of the recurring schedules among them.</summary>
+/// <summary>The due messages delivered in one write, and the next runs of the recurring schedules among them.</summary>
 /// <param name="Runs">The next runs of schedules whose run is delivered.</param>
-/// <param name="Next">When to look again.</param>
+/// <param name="Next">When to check again.</param>
 internal sealed record DuePortion(IReadOnlyList<ScheduledMessage> Messages, IReadOnlyList<NextRun> Runs, UnixMillis Next)
 {
-    /// <summary>Runs that are later than this are made up for by the newest of them. Longer than a leader is ever missing when others can take over.</summary>
+    /// <summary>Runs overdue by more than this are coalesced into the most recent one. Exceeds the leader failover time.</summary>
     public static readonly TimeSpan MissedAfter = TimeSpan.FromMinutes(5);
 
-    /// <param name="unknownZone">Is told of schedules whose time zone this node does not know.</param>
+    /// <param name="unknownZone">Called for each schedule whose time zone this node does not know.</param>
     public static DuePortion Of(ScheduleView view, UnixMillis now, Action<RecurringSchedule> unknownZone)
     {
         if (view.Recurring.IsEmpty)
@@ -22,7 +22,9 @@ internal sealed record DuePortion(IReadOnlyList<ScheduledMessage> Messages, IRea
 
         List<ScheduledMessage> messages = [];
         List<NextRun> runs = [];
-        PendingKey end = PendingKey.Highest; // the first run that this portion adds: what leaves together is all that waits up to its last message
+        // The earliest run that this chunk adds. The chunk must end before it, because a delivery covers every entry up to its last
+        // message.
+        PendingKey end = PendingKey.Highest;
         foreach (ScheduledMessage message in view.Messages)
         {
             PendingKey key = ScheduleKeys.ByTime(message.DueAt, message.Id);
@@ -42,7 +44,7 @@ internal sealed record DuePortion(IReadOnlyList<ScheduledMessage> Messages, IRea
             if (schedule.Run == key)
             {
                 (run, UnixMillis after) = Follow(schedule, now, unknownZone);
-                UnixMillis waitsUntil = new(Math.Max(after.Value, key.First + 1)); // the schedule may be behind what has been delivered
+                UnixMillis waitsUntil = new(Math.Max(after.Value, key.First + 1)); // the schedule may lag the messages already delivered
                 runs.Add(new NextRun(schedule, after, waitsUntil));
                 next = ScheduleKeys.ByTime(waitsUntil, schedule.Id);
             }
@@ -54,7 +56,7 @@ internal sealed record DuePortion(IReadOnlyList<ScheduledMessage> Messages, IRea
         return new DuePortion(messages, runs, end.First < view.Next.Value ? new UnixMillis(end.First) : view.Next);
     }
 
-    /// <summary>The run that is delivered now, and the one after it.</summary>
+    /// <summary>Returns the run to deliver now and the run after it.</summary>
     private static (UnixMillis Run, UnixMillis Next) Follow(RecurringSchedule schedule, UnixMillis now, Action<RecurringSchedule> unknownZone)
     {
         Recurrence recurrence = Recurrence.Of(ScheduleRules.Read(schedule.Rule.Span), out bool isZoneKnown);

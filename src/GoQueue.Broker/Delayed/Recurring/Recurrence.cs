@@ -4,8 +4,9 @@ using GoQueue.Core;
 namespace GoQueue.Broker.Delayed.Recurring;
 
 /// <summary>
-/// The times of a recurring schedule. They follow from the rule alone, not from when the last run was delivered. By a cron expression a time that the clocks leave out when they are put ahead comes at the
-/// moment they are put ahead, and one that there is twice when they are put back comes once, the first time; what runs every so many minutes or hours goes on through both.
+/// Computes a schedule's occurrences from its rule alone, regardless of when the last run was delivered. A cron time skipped by a daylight
+/// saving transition fires at the transition. A repeated time fires once, at its first occurrence. Expressions that run every N minutes or
+/// hours continue through both transitions.
 /// </summary>
 internal sealed class Recurrence
 {
@@ -28,7 +29,7 @@ internal sealed class Recurrence
         start = rule.StartAt.Value;
     }
 
-    /// <summary>The rule as it was meant, with the right spelling of its time zone. Codes: InvalidArgument.</summary>
+    /// <summary>Validates the rule and normalizes it, including the time zone name. Errors: InvalidArgument.</summary>
     public static Result<ScheduleRule> Check(ScheduleRule rule, UnixMillis now)
     {
         if (rule.EveryMillis != 0 == rule.Cron.Length > 0)
@@ -64,7 +65,10 @@ internal sealed class Recurrence
             $"the cron expression '{rule.Cron}' never matches: the date does not exist") : checkedRule;
     }
 
-    /// <summary>Of a rule that was checked, perhaps on another node: where its time zone is not known, it is read in UTC.</summary>
+    /// <summary>
+    /// Creates the recurrence for a rule that was validated, possibly on another node. Falls back to UTC if this node does not know the
+    /// time zone.
+    /// </summary>
     public static Recurrence Of(ScheduleRule rule, out bool isZoneKnown)
     {
         isZoneKnown = TimeZones.Find(rule.TimeZone).TryGet(out TimeZoneInfo? zone, out _);
@@ -72,8 +76,8 @@ internal sealed class Recurrence
         return new Recurrence(rule, cron, zone ?? TimeZoneInfo.Utc);
     }
 
-    /// <summary>The first run behind that time; null when there is none before the year 2100, which is as far as cron expressions go.</summary>
-    /// <param name="after">With an interval without a start: a run, or when it begins to count.</param>
+    /// <summary>Returns the first run after the given time, or null if there is none. Cron expressions end before the year 2100.</summary>
+    /// <param name="after">For an interval without a start time: the previous run, or the time from which the interval counts.</param>
     public UnixMillis? Next(UnixMillis after)
     {
         if (after.Value < start)
@@ -92,7 +96,7 @@ internal sealed class Recurrence
         return run <= End ? new UnixMillis(run) : null;
     }
 
-    /// <summary>The last run up to that time, of those from a given one on.</summary>
+    /// <summary>Returns the latest run in the given inclusive range.</summary>
     public UnixMillis Newest(UnixMillis from, UnixMillis upTo)
     {
         if (cron is null)

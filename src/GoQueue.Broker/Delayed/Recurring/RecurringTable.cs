@@ -8,13 +8,13 @@ using GoQueue.Partitions.Schedule;
 
 namespace GoQueue.Broker.Delayed.Recurring;
 
-/// <summary>The operations of recurring schedules at the leaders of this node.</summary>
+/// <summary>Handles recurring-schedule operations for the partitions that this node leads.</summary>
 internal sealed class RecurringTable(BrokerEnvironment environment, DueRounds rounds, SchemaGate schemas)
 {
-    /// <summary>Every leader holds the messages of its schedules in memory.</summary>
+    /// <summary>Limited because leaders keep schedule messages in memory.</summary>
     private const int MaxMessageBytes = 64 << 10;
 
-    private readonly SemaphoreSlim gate = new(1, 1); // they are few and seldom change
+    private readonly SemaphoreSlim gate = new(1, 1); // one lock suffices: schedules are few and rarely change
 
     private UnixMillis Now => UnixMillis.From(environment.Time);
 
@@ -36,7 +36,7 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DueRounds ro
                 $"the message of the schedule has {order.Batch.Length} bytes; the limit is {MaxMessageBytes}");
         }
 
-        await rounds.Begun; // the first run must not follow from a clock that is wrong
+        await rounds.Begun; // compute the first run only from a verified clock
         UnixMillis now = Now;
         if (!Recurrence.Check(order.Rule, now).TryGet(out ScheduleRule? rule, out Error refused))
         {
@@ -62,7 +62,7 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DueRounds ro
             : OperationReply.Refused(refused);
     }
 
-    /// <summary>Answers what there was: nothing, or the schedule.</summary>
+    /// <summary>Deletes a schedule and returns it if it existed.</summary>
     public async ValueTask<OperationReply> DeleteAsync(PartitionLoop partition, string name)
     {
         await gate.WaitAsync();
@@ -111,12 +111,12 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DueRounds ro
         UnixMillis first = Recurrence.Of(order.Rule, out _).Next(now)!.Value;
         ReadOnlyMemory<byte> batch = ProducerHeader.AddTo(order.Batch, order.Producer.Span);
         PublishReceipt receipt = await partition.AppendStateAsync(ScheduleRecords.Created(order.Name, rule, first, batch.Span, now), leadership);
-        rounds.Expect(partition, first); // also when nobody knows whether it is stored: it may be
+        rounds.Expect(partition, first); // even if the outcome is unknown, the record may be stored
         RecurringSchedule made = new(receipt.BaseOffset, order.Name, rule, batch, first, default, default);
         return receipt.IsOk ? RecurringQuestion.Reply([made], hasMessages: true) : OperationReply.Refused(receipt.Error);
     }
 
-    /// <summary>What is told of schedules holds, whoever leads next.</summary>
+    /// <summary>Returns the response once the state it reports is committed and so survives a leader change.</summary>
     private static async ValueTask<OperationReply> CommittedAsync(PartitionLoop partition, LeaderEpoch leadership, OperationReply reply)
     {
         Error open = await ScheduleTable.WhyNotCommittedAsync(partition, leadership);
@@ -127,7 +127,7 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DueRounds ro
     private static Task<Result<RecurringSchedule[]>> KnownAsync(PartitionLoop partition, string name) =>
         partition.InspectAsync(state => state.Schedule.Recurring.Values.Where(schedule => name.Length == 0 || schedule.Name == name).ToArray());
 
-    /// <summary>Whenever they were written.</summary>
+    /// <summary>Compares two messages, ignoring their timestamps.</summary>
     private static bool IsSameMessage(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other) =>
         new RecordBatchHeader(one).Lane == new RecordBatchHeader(other).Lane && one[RecordBatchLayout.HeaderSize..].SequenceEqual(other[RecordBatchLayout.HeaderSize..]);
 }

@@ -12,7 +12,10 @@ using GoQueue.Partitions.Schedule;
 
 namespace GoQueue.Broker.Delayed.Recurring;
 
-/// <summary>Asks the leaders: a schedule is kept in the partition that its messages go to, so whoever knows only its name asks all partitions of the topic.</summary>
+/// <summary>
+/// Routes schedule requests to partition leaders. A schedule is stored in its target partition, so a lookup by name queries every partition
+/// of the topic.
+/// </summary>
 internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate formats, TimeProvider time, string? producer = null)
     : IScheduleRequests
 {
@@ -108,7 +111,7 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
         return runs.ToArray();
     }
 
-    /// <summary>Messages with a key go where all of that key go.</summary>
+    /// <summary>Chooses the partition by message key, or by schedule name if there is no key.</summary>
     private static PartitionIndex HomeOf(TopicImage topic, string name, ReadOnlySpan<byte> batch)
     {
         using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
@@ -123,7 +126,7 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
         return topic.PartitionOf(Encoding.ASCII.GetBytes(name));
     }
 
-    /// <summary>The message with a header that names its schedule.</summary>
+    /// <summary>Adds the schedule name header to the message.</summary>
     private static byte[] Named(ReadOnlySpan<byte> batch, string name)
     {
         using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
@@ -138,7 +141,9 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
         return named.Span.ToArray();
     }
 
-    /// <summary>What all partitions answer together. One that does not answer is passed over when another one had what was asked for.</summary>
+    /// <summary>
+    /// Queries all partitions and merges the results. Ignores a failed partition if another one has the requested schedule.
+    /// </summary>
     private async ValueTask<Result<ScheduleDescription[]>> AskAsync(TopicImage topic, string name, OperationKind kind, CancellationToken cancellationToken)
     {
         Task<Result<ScheduleDescription[]>>[] asked = [.. topic.Partitions.Select(partition => AskAsync(new TopicPartition(topic.Id, partition.Index), name, kind, cancellationToken))];

@@ -2,15 +2,17 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Delayed.Recurring;
 
-/// <summary>Time zones by their IANA names, as people type them. The data are those of the operating system.</summary>
+/// <summary>Resolves user-supplied IANA time zone names using the operating system's data.</summary>
 internal static class TimeZones
 {
     private const int MaxSuggestions = 3;
 
-    /// <summary>More letters than any zone has.</summary>
+    /// <summary>Longer than any time zone name.</summary>
     private const int MaxLength = 64;
 
-    /// <summary>Case and blanks do not matter; nothing is UTC. Codes: InvalidArgument, with names that are near.</summary>
+    /// <summary>
+    /// Finds a time zone, tolerating case and spaces. An empty name means UTC. Errors: InvalidArgument, with suggestions.
+    /// </summary>
     public static Result<TimeZoneInfo> Find(string name)
     {
         if (name.Length > MaxLength)
@@ -25,7 +27,7 @@ internal static class TimeZones
             return TimeZoneInfo.Utc;
         }
 
-        // Only names: the system takes them for paths.
+        // Restrict the characters, because the system treats the name as a file path.
         bool isName = wanted.All(static c => char.IsAsciiLetterOrDigit(c) || c is '/' or '_' or '-' or '+');
         if (isName && !wanted.StartsWith('/') && TimeZoneInfo.TryFindSystemTimeZoneById(wanted, out TimeZoneInfo? zone) && zone.HasIanaId)
         {
@@ -43,7 +45,7 @@ internal static class TimeZones
             return $"unknown time zone '{name}': this node has no time zone data; install the package tzdata, or use UTC";
         }
 
-        int most = (wanted.Length - wanted.LastIndexOf('/') - 1) / 3; // letters that may be wrong
+        int most = (wanted.Length - wanted.LastIndexOf('/') - 1) / 3; // maximum edit distance
         string[] near =
         [
             .. all.Select(zone => (zone.Id, Distance: Distance(wanted, zone.Id))).Where(one => one.Distance <= most).OrderBy(static one => one.Distance)
@@ -52,11 +54,11 @@ internal static class TimeZones
         return $"unknown time zone '{name}'; " + (near.Length > 0 ? $"did you mean {string.Join(" or ", near)}?" : "use an IANA name such as Europe/Berlin, or UTC");
     }
 
-    /// <summary>How many letters differ, of the whole name or of the place in it.</summary>
+    /// <summary>Returns the smaller edit distance of the full name and its last segment.</summary>
     private static int Distance(string wanted, string id) =>
         Math.Min(Letters(wanted, id), Letters(wanted[(wanted.LastIndexOf('/') + 1)..], id[(id.LastIndexOf('/') + 1)..]));
 
-    /// <summary>Levenshtein, without regard to case.</summary>
+    /// <summary>Returns the case-insensitive Levenshtein distance.</summary>
     private static int Letters(string one, string other)
     {
         int[] row = [.. Enumerable.Range(0, other.Length + 1)];

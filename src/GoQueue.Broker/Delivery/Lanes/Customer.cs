@@ -2,11 +2,11 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Delivery.Lanes;
 
-/// <summary>What waits of one fairness key in a lane.</summary>
-/// <param name="served">Bytes that it got, counted from what the others had when it came.</param>
+/// <summary>The backlog of one fairness key in a lane.</summary>
+/// <param name="served">The initial bytes-served count, taken from the other keys' current level.</param>
 internal sealed class Customer(uint key, long served)
 {
-    private readonly PriorityQueue<FoundRun, Offset> runs = new(); // the lowest first, also of what came back
+    private readonly PriorityQueue<FoundRun, Offset> runs = new(); // lowest offset first, including redeliveries
 
     public uint Key => key;
 
@@ -33,7 +33,7 @@ internal sealed class Customer(uint key, long served)
         return run;
     }
 
-    /// <summary>Nobody is given what is before the position any more. Answers how many messages that were.</summary>
+    /// <summary>Drops messages below the position and returns their count.</summary>
     public int PassTo(Offset position)
     {
         int passed = 0;

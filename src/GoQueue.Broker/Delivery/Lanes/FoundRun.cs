@@ -2,24 +2,24 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Delivery.Lanes;
 
-/// <summary>Messages that a look ahead has found, or that came back: they wait in memory for their turn.</summary>
-/// <param name="Size">Bytes of each, on average.</param>
+/// <summary>A run of messages queued in a lane after look-ahead or for redelivery.</summary>
+/// <param name="Size">The average message size in bytes.</param>
 internal readonly record struct FoundRun(MessageRun Run, long Size)
 {
-    /// <summary>It took a turn of its lane.</summary>
+    /// <summary>Whether the run was charged to its lane's share.</summary>
     public bool IsCharged { get; init; }
 
     public Offset First => Run.First;
 
     public int Count => Run.Count;
 
-    /// <summary>The first messages, at most so many.</summary>
+    /// <summary>Returns a prefix of at most the given length.</summary>
     public FoundRun Take(int count) => this with { Run = Run with { Count = Math.Min(count, Count) } };
 
     /// <summary>All but the first messages.</summary>
     public FoundRun Without(int count) => this with { Run = Run with { First = Run.First + count, Count = Count - count } };
 
-    /// <summary>One run of both, when the next one follows and nothing tells its messages from these.</summary>
+    /// <summary>Merges two runs if they are adjacent and have the same attributes.</summary>
     public bool TryJoin(in FoundRun next, out FoundRun both)
     {
         both = this with { Run = Run with { Count = Count + next.Count }, Size = ((Size * Count) + (next.Size * next.Count)) / (Count + next.Count) };

@@ -3,19 +3,19 @@ using GoQueue.Core;
 namespace GoQueue.Broker.Delivery.Lanes;
 
 /// <summary>
-/// What one lane has in memory. Of its customers, told apart by the fairness keys of their messages, the one goes next that got least (P6): however many messages one has, the others get as much
-/// as it does, give or take one message.
+/// The in-memory backlog of one lane. The least-served fairness key goes next (P6), so keys get equal shares to within one message,
+/// regardless of backlog size.
 /// </summary>
 internal sealed class LaneBacklog
 {
     private readonly Dictionary<uint, Customer> customers = [];
-    private readonly PriorityQueue<Customer, long> turns = new(); // each customer once, by what it got
-    private long served; // what the last one that went had got then
+    private readonly PriorityQueue<Customer, long> turns = new(); // one entry per key, by bytes served
+    private long served; // bytes-served count of the last selected key, at selection
 
-    /// <summary>Everything of the lane that stands in the log before it was looked at.</summary>
+    /// <summary>The lane's first unscanned offset.</summary>
     public Offset Next { get; set; }
 
-    /// <summary>Messages with fairness keys were found: then it is worth to look further, for other customers.</summary>
+    /// <summary>Whether fairness keys were seen, which makes it worth scanning further for other keys.</summary>
     public bool IsShared { get; set; }
 
     public int Customers => customers.Count;
@@ -26,7 +26,7 @@ internal sealed class LaneBacklog
 
     public bool IsEmpty => Messages == 0;
 
-    /// <summary>The first message that waits, whoever's it is. Not to be asked of an empty one.</summary>
+    /// <summary>The lowest queued offset across all keys. The backlog must not be empty.</summary>
     public Offset Oldest => customers.Values.Min(static customer => customer.First);
 
     public void Add(uint key, in FoundRun run)
@@ -42,10 +42,10 @@ internal sealed class LaneBacklog
         Messages += run.Count;
     }
 
-    /// <summary>Takes the messages that go next: one, when several customers wait.</summary>
+    /// <summary>Dequeues the next messages, or just one if several keys are waiting.</summary>
     public FoundRun Take(int most, long bytes) => Take(turns.Dequeue(), customers.Count > 1 ? 1 : most, bytes);
 
-    /// <summary>Takes the oldest message, whoever's it is.</summary>
+    /// <summary>Dequeues the oldest message across all keys.</summary>
     public FoundRun TakeOldest()
     {
         Customer oldest = customers.Values.MinBy(static customer => customer.First)!;
@@ -53,7 +53,7 @@ internal sealed class LaneBacklog
         return Take(oldest, 1, 1);
     }
 
-    /// <summary>Nobody is given what is before the position any more.</summary>
+    /// <summary>Drops messages below the position.</summary>
     public void PassTo(Offset position)
     {
         Next = Offset.Max(Next, position);

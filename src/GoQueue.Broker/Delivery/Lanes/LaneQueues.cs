@@ -5,28 +5,28 @@ using GoQueue.Partitions.Lanes;
 namespace GoQueue.Broker.Delivery.Lanes;
 
 /// <summary>
-/// One partition's messages for one group by priority, in the leader's memory: each lane has its own place in the log and a few runs of offsets that were found from there on. So an urgent message goes
-/// first wherever it stands, and memory does not grow with the backlog. No clock and no lock: the owner has both.
+/// The leader's priority queues for one group and partition. Each lane has its own scan position and a bounded set of runs. Urgent messages
+/// therefore go first wherever they are in the log, and memory does not grow with the backlog. The caller provides time and locking.
 /// </summary>
 internal sealed class LaneQueues
 {
-    /// <summary>So many runs of a lane are enough to go on with.</summary>
+    /// <summary>The look-ahead limit per lane, in runs.</summary>
     private const int EnoughRuns = 1000;
 
-    /// <summary>Where customers share a lane, it is read further ahead, to find all of them: but no more than so many runs.</summary>
+    /// <summary>The larger look-ahead limit for lanes with fairness keys, so that more keys are found.</summary>
     private const int MostRuns = 10_000;
 
-    /// <summary>With so many customers to choose from nobody looks for more.</summary>
+    /// <summary>Look-ahead stops at this many fairness keys.</summary>
     private const int EnoughCustomers = 1000;
 
     private static readonly Offset Nowhere = new(long.MaxValue);
 
-    private readonly LaneBacklog[] lanes = new LaneBacklog[5]; // here and below by lane number
+    private readonly LaneBacklog[] lanes = new LaneBacklog[5]; // this array and the next are indexed by lane
     private readonly bool[] hasMessages = new bool[5];
     private readonly LaneTurns turns = new();
     private bool isOldestNext;
 
-    /// <param name="next">Everything before it was looked at, whatever its lane.</param>
+    /// <param name="next">The initial scan position of every lane.</param>
     public LaneQueues(Offset next)
     {
         for (int lane = 0; lane < lanes.Length; lane++)
@@ -35,18 +35,20 @@ internal sealed class LaneQueues
         }
     }
 
-    /// <summary>Everything before it was looked at, whatever its lane.</summary>
+    /// <summary>The lowest scan position of all lanes.</summary>
     public Offset Next => lanes.Min(static lane => lane.Next);
 
     public bool IsEmpty => Array.TrueForAll(lanes, static lane => lane.IsEmpty);
 
-    /// <summary>Urgent messages were delivered so far ahead of the others that what is settled lies in very many pieces: until they are fewer, every second message is the oldest one.</summary>
+    /// <summary>
+    /// Whether priority delivery has created too many settled ranges. While set, every second message delivered is the oldest one.
+    /// </summary>
     public bool IsFarAhead { get; set; }
 
     public LaneBacklog Of(PriorityLane lane) => lanes[(int)lane];
 
-    /// <summary>Moves every lane to where the next messages of it may be, and answers where the first of them is.</summary>
-    /// <param name="end">Of what may be read.</param>
+    /// <summary>Advances each lane to its next candidate offset and returns the lowest.</summary>
+    /// <param name="end">The end of the readable range.</param>
     public Offset Advance(LanePart map, Offset end)
     {
         for (int lane = 0; lane < lanes.Length; lane++)
@@ -57,9 +59,9 @@ internal sealed class LaneQueues
         return Next;
     }
 
-    /// <summary>Where to read, so that every lane has something of what there is.</summary>
-    /// <param name="end">Of what may be read.</param>
-    /// <param name="isForOthers">Also where lanes have messages, for those of other customers.</param>
+    /// <summary>Finds the next offset to read in order to refill a lane.</summary>
+    /// <param name="end">The end of the readable range.</param>
+    /// <param name="isForOthers">Whether to also read for non-empty lanes, to find more fairness keys.</param>
     public bool TryLookAhead(LanePart map, Offset end, bool isForOthers, out Offset from)
     {
         foreach (PriorityLane one in LaneShares.Order)
@@ -79,7 +81,7 @@ internal sealed class LaneQueues
         return false;
     }
 
-    /// <summary>Takes in what a look ahead has found, for all lanes that have come there.</summary>
+    /// <summary>Adds look-ahead results to every lane whose scan position is in the range.</summary>
     /// <param name="range">What was read.</param>
     /// <param name="sorting">Puts the messages into these lanes.</param>
     public void TakeIn(IReadOnlyList<BufferSlice> slices, OffsetRange range, LanePart map, History history, LaneSorting sorting)
@@ -93,9 +95,12 @@ internal sealed class LaneQueues
         }
     }
 
-    /// <summary>Takes out what goes next, in offset order. Stops where a lane has nothing left in memory and may have more in the log: otherwise the others would get its share.</summary>
+    /// <summary>
+    /// Dequeues the next messages, sorted by offset. Stops when a lane empties but may have more in the log, so that other lanes do not
+    /// take its share.
+    /// </summary>
     /// <param name="bytes">The first message always fits.</param>
-    /// <param name="end">Of what can be looked at after this; none when nobody looks again.</param>
+    /// <param name="end">The end of the range for further look-ahead; None if there will be none.</param>
     public List<FoundRun> Choose(int messages, long bytes, in LaneShares shares, Offset end, TimeSpan now)
     {
         List<FoundRun> chosen = [];
@@ -113,7 +118,10 @@ internal sealed class LaneQueues
         return Joined(chosen);
     }
 
-    /// <summary>So many messages of what was chosen did not fit into the answer: their lane has its turns again, or it would lose them with every poll, because it is the furthest ahead.</summary>
+    /// <summary>
+    /// Refunds chosen messages that did not fit in the response. Otherwise the lane with the highest offsets would lose share on every
+    /// poll.
+    /// </summary>
     public void Refund(in FoundRun run, int messages, in LaneShares shares)
     {
         if (run.IsCharged)
@@ -122,7 +130,7 @@ internal sealed class LaneQueues
         }
     }
 
-    /// <summary>Nobody is given what is before the position any more.</summary>
+    /// <summary>Drops messages below the position.</summary>
     public void PassTo(Offset position)
     {
         foreach (LaneBacklog lane in lanes)
@@ -156,7 +164,7 @@ internal sealed class LaneQueues
             return one with { IsCharged = true };
         }
 
-        turns.Served(next, now); // nobody else waits: it owes nothing
+        turns.Served(next, now); // no other lane is waiting, so no charge
         return Of(next).Take(messages, bytes);
     }
 

@@ -2,12 +2,15 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Broker.Delivery.Lanes;
 
-/// <summary>How many messages of each lane are delivered in a second, over the last ten or so. No clock and no lock.</summary>
+/// <summary>
+/// Tracks each lane's delivery rate in messages per second, over a sliding window of about ten seconds. The caller provides time and
+/// locking.
+/// </summary>
 internal sealed class LaneRates
 {
     private static readonly TimeSpan Window = TimeSpan.FromSeconds(10);
 
-    private readonly long[] before = new long[5]; // of the window before this one
+    private readonly long[] before = new long[5]; // counts of the previous window
     private readonly long[] now = new long[5];
     private TimeSpan began;
 
@@ -17,7 +20,7 @@ internal sealed class LaneRates
         now[(int)lane] += messages;
     }
 
-    /// <summary>The window before counts for the part of it that ten seconds reach back.</summary>
+    /// <summary>Returns the rate. The previous window is weighted by its overlap with the last ten seconds.</summary>
     public double Of(PriorityLane lane, TimeSpan at)
     {
         Turn(at);

@@ -3,13 +3,16 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Delivery.Lanes;
 
-/// <summary>How a topic's queues share deliveries out between its lanes.</summary>
+/// <summary>A topic's policy for dividing deliveries among its priority lanes.</summary>
 internal readonly record struct LaneShares(LaneWeights Weights, PriorityUnit Unit)
 {
     /// <summary>The lanes, the most urgent first.</summary>
     public static readonly PriorityLane[] Order = [PriorityLane.Critical, PriorityLane.High, PriorityLane.Normal, PriorityLane.Low, PriorityLane.Background];
 
-    /// <summary>What a message costs where messages are counted: then a round of all lanes is about as long as with small messages.</summary>
+    /// <summary>
+    /// The cost of a message when shares are counted in messages. Chosen so that a round is about as long as with small messages counted in
+    /// bytes.
+    /// </summary>
     private const long CostOfAny = 128;
 
     public bool IsStrict => Weights.IsStrict;
@@ -18,9 +21,9 @@ internal readonly record struct LaneShares(LaneWeights Weights, PriorityUnit Uni
 
     public long CostOf(in FoundRun run) => Unit == PriorityUnit.Messages ? CostOfAny : Math.Max(1, run.Size);
 
-    /// <summary>A lane's part of a round.</summary>
+    /// <summary>Returns the credit that a lane receives per round.</summary>
     public long QuantumOf(PriorityLane lane) => Weights.Of(lane) * LaneTurns.QuantumOfOne;
 
-    /// <summary>How many messages of a lane go before all others after it has waited too long.</summary>
+    /// <summary>Returns how many messages a starved lane may deliver ahead of all other lanes.</summary>
     public int OwedTo(PriorityLane lane) => IsStrict ? LaneWeights.Default.Of(lane) : 1;
 }

@@ -4,9 +4,12 @@ using GoQueue.Partitions.Lanes;
 
 namespace GoQueue.Broker.Delivery.Lanes;
 
-/// <summary>Puts the messages of stored batches into their lanes, neighbours as one run. Records are looked at only where some have a fairness key.</summary>
-/// <param name="settled">What is not to be delivered although it stands there; null when that is known not to be.</param>
-/// <param name="holes">Gets offsets that hold nothing any more.</param>
+/// <summary>
+/// Sorts the messages of stored batches into lanes and merges adjacent ones into runs. Decodes records only for batches that contain
+/// fairness keys.
+/// </summary>
+/// <param name="settled">Supplies the settled ranges to skip; null if none of the messages is settled.</param>
+/// <param name="holes">Receives the offsets whose records no longer exist.</param>
 internal sealed class LaneSorting(LaneQueues lanes, GroupLeases? settled, List<OffsetRange> holes)
 {
     private readonly List<OffsetRange> ranges = [];
@@ -14,9 +17,9 @@ internal sealed class LaneSorting(LaneQueues lanes, GroupLeases? settled, List<O
     private uint openKey;
     private FoundRun open;
 
-    /// <summary>Takes the messages that stand within a range.</summary>
-    /// <param name="slices">All that is stored there.</param>
-    /// <param name="firstOf">By lane number: where its messages begin to count.</param>
+    /// <summary>Adds the messages within a range.</summary>
+    /// <param name="slices">All stored batches of the range.</param>
+    /// <param name="firstOf">The first offset to accept, indexed by lane.</param>
     public void Add(IReadOnlyList<BufferSlice> slices, LanePart map, OffsetRange range, ReadOnlySpan<Offset> firstOf, History history)
     {
         Offset passed = range.First;

@@ -3,27 +3,32 @@ using GoQueue.Core.Records;
 namespace GoQueue.Broker.Delivery.Lanes;
 
 /// <summary>
-/// Says whose turn it is among the lanes that have messages: deficit round robin (P2). In each round a lane may spend its quantum, the most urgent one first; who goes beyond owes the rest in
-/// the next round. A lane without messages saves nothing, but keeps what it has not spent of the round, so that an urgent message which comes alone goes at once.
+/// Selects the next non-empty lane by deficit round robin (P2). Each round gives every lane a quantum, and the most urgent lane spends
+/// first. Overspending carries into the next round. An empty lane keeps at most one round's credit, so that a single urgent message is
+/// delivered immediately.
 /// </summary>
 /// <remarks>
-/// While a lane has messages, its share is that of its weight, give or take one message and one quantum of each lane (P3). In the strict order the most urgent lane with messages is always first. Both
-/// ways a lane that was passed over for <see cref="LongestWait"/> goes before all others: with one message, in the strict order with as many as its weight says. No clock and no lock.
+/// A non-empty lane's share is proportional to its weight, to within one message and one quantum per lane (P3). In strict mode the most
+/// urgent non-empty lane goes first. In both modes, a lane starved for <see cref="LongestWait"/> preempts the others: for one message, or
+/// in strict mode for as many messages as its weight. The caller provides time and locking.
 /// </remarks>
 internal sealed class LaneTurns
 {
     public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(30);
 
-    /// <summary>A quantum for a weight of one, bytes. Small, so that few messages show the shares; a larger message takes the quanta of several rounds.</summary>
+    /// <summary>
+    /// The quantum per unit of weight, in bytes. Small, so that shares hold even over a few messages. A larger message uses several rounds
+    /// of credit.
+    /// </summary>
     public const long QuantumOfOne = 32;
 
-    private readonly long[] credit = new long[5]; // here and below by lane number
+    private readonly long[] credit = new long[5]; // this array and the following are indexed by lane
     private readonly bool[] isWaiting = new bool[5];
-    private readonly TimeSpan?[] passedOverSince = new TimeSpan?[5]; // null: nobody went before it since it last did
-    private readonly int[] owed = new int[5]; // messages that go before all others, after a long wait
+    private readonly TimeSpan?[] passedOverSince = new TimeSpan?[5]; // null if the lane has not been skipped since it was last served
+    private readonly int[] owed = new int[5]; // messages that a starved lane may deliver first
 
-    /// <summary>Whose next message goes.</summary>
-    /// <param name="hasMessages">By lane number; of one at least.</param>
+    /// <summary>Returns the lane that delivers next.</summary>
+    /// <param name="hasMessages">Indexed by lane; at least one entry must be true.</param>
     public PriorityLane Next(ReadOnlySpan<bool> hasMessages, in LaneShares shares, TimeSpan now)
     {
         Look(hasMessages, shares, now);
@@ -49,17 +54,17 @@ internal sealed class LaneTurns
         }
     }
 
-    /// <summary>The lane has delivered one message, and others waited.</summary>
+    /// <summary>Charges a lane for a message delivered while other lanes were waiting.</summary>
     public void Spend(PriorityLane lane, long cost, TimeSpan now)
     {
         credit[(int)lane] -= cost;
         Served(lane, now);
     }
 
-    /// <summary>What was spent was not delivered.</summary>
+    /// <summary>Refunds the cost of messages that were not delivered.</summary>
     public void Refund(PriorityLane lane, long cost) => credit[(int)lane] += cost;
 
-    /// <summary>The lane has delivered something.</summary>
+    /// <summary>Records a delivery for starvation tracking.</summary>
     public void Served(PriorityLane lane, TimeSpan now)
     {
         for (int other = 0; other < isWaiting.Length; other++)
@@ -81,7 +86,7 @@ internal sealed class LaneTurns
         }
     }
 
-    /// <summary>As many rounds as it takes until a lane with messages may go.</summary>
+    /// <summary>Adds as many rounds of credit as are needed for a non-empty lane to deliver.</summary>
     private void BeginRounds(ReadOnlySpan<bool> hasMessages, in LaneShares shares)
     {
         long rounds = long.MaxValue;

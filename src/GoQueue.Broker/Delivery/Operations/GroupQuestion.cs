@@ -5,7 +5,9 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Broker.Delivery.Operations;
 
-/// <summary>Operations that name a group and nothing else: where it stands, that it was deleted, and that its leases are lost.</summary>
+/// <summary>
+/// Encodes the operations whose only argument is a group: describe its position, delete its offset, and return its leases.
+/// </summary>
 internal static class GroupQuestion
 {
     public static PartitionOperation Describe(GroupId group) => Of(OperationKind.DescribePosition, group) with { IsRepeatable = true };
@@ -21,7 +23,7 @@ internal static class GroupQuestion
         return from.IsAtEnd ? group : null;
     }
 
-    /// <summary>Of an operation that begins with a group, as most do.</summary>
+    /// <summary>Reads the group id with which most operation bodies start.</summary>
     public static GroupId GroupOf(ReadOnlySpan<byte> body) => new(new FieldReader(body).ReadGuid());
 
     private static PartitionOperation Of(OperationKind kind, GroupId group)

@@ -7,7 +7,7 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Broker.Delivery.Operations;
 
-/// <summary>What waits of each priority, by group; a group id of zeros where none reads.</summary>
+/// <summary>A partition's backlog per priority, by group. The group id is zero if no group reads the partition.</summary>
 internal sealed record LanesReply(IReadOnlyList<(GroupId Group, LaneFigures[] Lanes)> Groups)
 {
     private const int FiguresSize = 8 + 4 + 4;
@@ -32,7 +32,7 @@ internal sealed record LanesReply(IReadOnlyList<(GroupId Group, LaneFigures[] La
         return new OperationReply(default, to.WrittenMemory, []);
     }
 
-    /// <summary>Null when a node of another version says something else.</summary>
+    /// <summary>Parses the response. Returns null if the format is unrecognized, for example from another version.</summary>
     public static LanesReply? Read(ReadOnlySpan<byte> body)
     {
         FieldReader from = new(body);

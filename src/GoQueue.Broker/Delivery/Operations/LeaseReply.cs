@@ -6,8 +6,8 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Broker.Delivery.Operations;
 
-/// <summary>What was leased; the batches travel beside it.</summary>
-/// <param name="ExpiresAt">The leader's clock; none when the lease lasts as long as the assignment.</param>
+/// <summary>The leases granted for a request. The batches are sent separately from this body.</summary>
+/// <param name="ExpiresAt">The expiry by the leader's clock; None if the lease lasts as long as the assignment.</param>
 internal sealed record LeaseReply(UnixMillis ExpiresAt, IReadOnlyList<LeasedRange> Leases)
 {
     private const int LeaseSize = 8 + 4 + 8 + 4;
@@ -28,7 +28,7 @@ internal sealed record LeaseReply(UnixMillis ExpiresAt, IReadOnlyList<LeasedRang
         return new OperationReply(default, to.WrittenMemory, slices);
     }
 
-    /// <summary>Null when a node of another version says something else.</summary>
+    /// <summary>Parses the response. Returns null if the format is unrecognized, for example from another version.</summary>
     public static LeaseReply? Read(ReadOnlySpan<byte> body)
     {
         FieldReader from = new(body);

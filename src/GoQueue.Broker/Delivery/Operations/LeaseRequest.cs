@@ -7,32 +7,34 @@ using GoQueue.Metadata.Groups;
 
 namespace GoQueue.Broker.Delivery.Operations;
 
-/// <summary>Asks a partition's leader for messages to work on (docs/internals/operations.md).</summary>
-/// <param name="Epoch">Of the assignment of an exclusive group's partition; 0 where everybody may lease.</param>
-/// <param name="Start">Where a group begins that never read here.</param>
-/// <param name="MaxInFlight">Messages that the consumer may have leased in all partitions of the same leader.</param>
-/// <param name="Visibility">Null: as the topic says. <see cref="Forever"/>: until the partition is given to another member.</param>
-/// <param name="Consumer">Who asks, for the bound above and for operators.</param>
+/// <summary>A request to lease messages from a partition leader (docs/internals/operations.md).</summary>
+/// <param name="Epoch">The assignment epoch in an exclusive group; 0 in a shared group.</param>
+/// <param name="Start">The start position if the group has no offset in this partition.</param>
+/// <param name="MaxInFlight">The consumer's limit on leased messages across all partitions of this leader.</param>
+/// <param name="Visibility">
+/// The visibility timeout. Null uses the topic's; <see cref="Forever"/> lasts until the partition is reassigned.
+/// </param>
+/// <param name="Consumer">The consumer name, used for the in-flight limit and shown to operators.</param>
 internal sealed record LeaseRequest(GroupId Group, int Epoch, GroupStart Start, int MaxMessages, int MaxBytes, int MaxInFlight, TimeSpan? Visibility, string Consumer)
 {
-    /// <summary>Says what the group keeps in order: the leader may not have heard of the group yet.</summary>
+    /// <summary>The group's ordering mode. Sent because the leader's metadata may not include the group yet.</summary>
     public GroupOrder Order { get; init; }
 
-    /// <summary>Whether messages of a key have to come in their order: to who owns the partition, or by the group's rule.</summary>
+    /// <summary>Whether per-key order must be kept, as in exclusive and key-ordered groups.</summary>
     public bool KeepsOrder => Epoch > 0 || Order == GroupOrder.Key;
 
-    /// <summary>The newest delivery that the partition's owner got from here; 0 for none, null when it does not tell.</summary>
+    /// <summary>The latest delivery that the owner received from this partition: 0 if none, null if not reported.</summary>
     public long? Received { get; init; }
 
     public static readonly TimeSpan Forever = TimeSpan.MaxValue;
 
-    /// <summary>A poll goes round many partitions: one whose leader does not answer must not hold up the others.</summary>
+    /// <summary>Short, so that one unresponsive leader does not delay a poll over many partitions.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
     private const long ForeverMillis = -2;
     private const int MaxConsumerBytes = 1024;
 
-    /// <summary>Asks to be told when the same request may get something.</summary>
+    /// <summary>Builds the long-poll operation that returns when this request may find messages.</summary>
     public PartitionOperation ToWait(TimeSpan maxWait) => ToOperation() with { Kind = OperationKind.AwaitMessages, MaxWait = maxWait, IsRepeatable = true };
 
     public PartitionOperation ToOperation()

@@ -6,12 +6,12 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Broker.Delivery.Operations;
 
-/// <summary>Asks how many messages a consumer has leased from all partitions that the leader of this one leads.</summary>
+/// <summary>A query for a consumer's leased message count across all partitions of one leader node.</summary>
 internal sealed record LeasedQuestion(GroupId Group, string Consumer)
 {
     private const int MaxConsumerBytes = 1024;
 
-    /// <summary>Polls wait for the answer; without one they go on.</summary>
+    /// <summary>Short, because polls wait for the response. They proceed without it on timeout.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
     public PartitionOperation ToOperation()
@@ -36,7 +36,7 @@ internal sealed record LeasedQuestion(GroupId Group, string Consumer)
         return OperationReply.Of(to.WrittenMemory);
     }
 
-    /// <summary>Null when a node of another version says something else.</summary>
+    /// <summary>Parses the response. Returns null if the format is unrecognized, for example from another version.</summary>
     public static int? ReadReply(ReadOnlySpan<byte> body)
     {
         FieldReader from = new(body);

@@ -6,7 +6,7 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Broker.Delivery.Operations;
 
-/// <summary>Asks what a group has done with the messages from an offset up to another.</summary>
+/// <summary>A query for a group's delivery state of the messages in an offset range.</summary>
 internal sealed record MessagesQuestion(GroupId Group, Offset From, Offset UpTo)
 {
     private const int MaxConsumer = 1 << 10;
@@ -61,7 +61,7 @@ internal sealed record MessagesQuestion(GroupId Group, Offset From, Offset UpTo)
         return OperationReply.Of(to.WrittenMemory);
     }
 
-    /// <summary>Null when a node of another version says something else.</summary>
+    /// <summary>Parses the response. Returns null if the format is unrecognized, for example from another version.</summary>
     public static GroupMessages? ReadReply(ReadOnlySpan<byte> body)
     {
         FieldReader from = new(body);

@@ -5,9 +5,9 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Broker.Delivery.Operations;
 
-/// <summary>Moves a group's position in a partition.</summary>
-/// <param name="Epoch">Of the assignment of whoever commits; 0 where there is none.</param>
-/// <param name="IsReset">May go back, and gives back what is leased; a commit only goes forward.</param>
+/// <summary>A request to commit or reset a group's offset in a partition.</summary>
+/// <param name="Epoch">The committer's assignment epoch; 0 without an assignment.</param>
+/// <param name="IsReset">A reset may move backward and revokes leases. A commit only moves forward.</param>
 internal readonly record struct PositionOrder(GroupId Group, int Epoch, Offset Next, bool IsReset)
 {
     public PartitionOperation ToOperation()

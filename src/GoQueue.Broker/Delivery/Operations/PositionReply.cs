@@ -6,18 +6,18 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Broker.Delivery.Operations;
 
-/// <summary>Where a group stands in a partition.</summary>
-/// <param name="Committed">None when it has not read here.</param>
-/// <param name="Lag">Messages that are not done.</param>
-/// <param name="OldestAt">Timestamp of the first of them; none when there is none.</param>
+/// <summary>A group's committed offset and lag in a partition.</summary>
+/// <param name="Committed">None if the group has no offset here.</param>
+/// <param name="Lag">The number of unsettled messages.</param>
+/// <param name="OldestAt">The timestamp of the first unsettled message, or None.</param>
 internal readonly record struct PositionReply(Offset Committed, Offset Start, Offset End, long Lag, UnixMillis OldestAt, int InFlight)
 {
     private const int MaxDetailBytes = 1000;
 
-    /// <summary>Why messages that the group gave up are not among the dead letters yet; empty when none waits for that.</summary>
+    /// <summary>The error that currently blocks dead-lettering; empty if no message is blocked.</summary>
     public string LettersRefused { get; init; } = string.Empty;
 
-    /// <summary>An open transaction may move it.</summary>
+    /// <summary>Whether an open transaction may change the committed offset.</summary>
     public bool IsUndecided { get; init; }
 
     public OperationReply ToReply()
@@ -35,7 +35,7 @@ internal readonly record struct PositionReply(Offset Committed, Offset Start, Of
         return OperationReply.Of(to.WrittenMemory);
     }
 
-    /// <summary>Null when a node of another version says something else.</summary>
+    /// <summary>Parses the response. Returns null if the format is unrecognized, for example from another version.</summary>
     public static PositionReply? Read(ReadOnlySpan<byte> body)
     {
         FieldReader from = new(body);

@@ -7,10 +7,10 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Broker.Delivery.Operations;
 
-/// <summary>Tells a partition's leader what became of messages that it leased.</summary>
+/// <summary>A request to settle leased messages at a partition leader.</summary>
 /// <param name="GroupName">Written into dead letters.</param>
-/// <param name="Delay">Null: as the topic says.</param>
-/// <param name="Receipts">Of this partition.</param>
+/// <param name="Delay">Null uses the topic's setting.</param>
+/// <param name="Receipts">The receipts for this partition.</param>
 internal sealed record SettleOrder(GroupId Group, string GroupName, Settlement Settlement, TimeSpan? Delay, string? Reason, IReadOnlyList<Receipt> Receipts)
 {
     private const int ReceiptSize = 8 + 4 + 8;

@@ -28,7 +28,7 @@ internal static class SettleReply
         return OperationReply.Of(to.WrittenMemory);
     }
 
-    /// <summary>Null when a node of another version says something else.</summary>
+    /// <summary>Parses the response. Returns null if the format is unrecognized, for example from another version.</summary>
     public static SettleOutcome[]? Read(ReadOnlySpan<byte> body)
     {
         FieldReader from = new(body);

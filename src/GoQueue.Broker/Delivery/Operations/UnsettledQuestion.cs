@@ -5,7 +5,7 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Broker.Delivery.Operations;
 
-/// <summary>Asks how many messages before an offset a group has not done.</summary>
+/// <summary>A query for the number of a group's unsettled messages below an offset.</summary>
 internal sealed record UnsettledQuestion(GroupId Group, Offset Before)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
@@ -32,7 +32,7 @@ internal sealed record UnsettledQuestion(GroupId Group, Offset Before)
         return OperationReply.Of(to.WrittenMemory);
     }
 
-    /// <summary>-1 for what is no answer.</summary>
+    /// <summary>Parses the count. Returns -1 if the response is malformed.</summary>
     public static long ReadReply(ReadOnlySpan<byte> body)
     {
         FieldReader from = new(body);

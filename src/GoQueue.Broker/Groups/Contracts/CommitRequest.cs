@@ -4,18 +4,18 @@ using GoQueue.Metadata.Groups;
 
 namespace GoQueue.Broker.Groups;
 
-/// <param name="Member">Null: by somebody outside the group, who is refused while it has members.</param>
+/// <param name="Member">Null for a non-member, whose commit is rejected while the group has members.</param>
 public sealed record CommitRequest(string Group, MemberIdentity? Member, IReadOnlyList<CommittedPosition> Positions)
 {
-    /// <summary>Of the group that a commit from outside makes when there is none.</summary>
+    /// <summary>The group type to use if a non-member's commit creates the group.</summary>
     public GroupType Type { get; init; } = GroupType.Exclusive;
 
-    /// <summary>The positions move when this transaction is committed.</summary>
+    /// <summary>If set, the offsets take effect when this transaction commits.</summary>
     public ProducerIdentity? Transaction { get; init; }
 
     /// <summary>
-    /// Refuses unless the quorum confirms afterwards that the member still has the partitions; the transaction has to be aborted then. For members that read by offset: a partition does not hear of
-    /// its next owner, and so fences nobody.
+    /// Whether the quorum must confirm after the commit that the member still owns the partitions. If that fails, the transaction must be
+    /// aborted. Needed for members that fetch by offset, because the partition does not learn of a new owner and cannot fence the old one.
     /// </summary>
     public bool ConfirmsOwner { get; init; }
 }

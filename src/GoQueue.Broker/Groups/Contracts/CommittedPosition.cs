@@ -2,12 +2,12 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Groups;
 
-/// <param name="Next">Everything before it is done.</param>
+/// <param name="Next">The committed offset: all messages below it are processed.</param>
 public readonly record struct CommittedPosition(TopicPartition Partition, Offset Next)
 {
-    /// <summary>Where that is answered: as <see cref="GroupPartition.Done"/>.</summary>
+    /// <summary>In responses, the value of <see cref="GroupPartition.Done"/>.</summary>
     public Offset Done { get; init; }
 
-    /// <summary>Where that is answered: an open transaction may move it.</summary>
+    /// <summary>In responses, whether an open transaction may change the offset.</summary>
     public bool IsUndecided { get; init; }
 }

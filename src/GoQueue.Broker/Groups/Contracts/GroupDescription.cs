@@ -3,7 +3,7 @@ using GoQueue.Metadata.Groups;
 
 namespace GoQueue.Broker.Groups;
 
-/// <param name="LastRebalance">Why partitions were last moved, in a sentence; null when they never were.</param>
+/// <param name="LastRebalance">The reason for the last rebalance; null if there has been none.</param>
 public sealed record GroupDescription(
     string Group,
     GroupType Type,

@@ -2,20 +2,20 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Groups;
 
-/// <summary>A group's place in one partition.</summary>
-/// <param name="Member">Who reads it; null: nobody, or everybody.</param>
-/// <param name="Committed">Everything before it is done; none when the group has not read here, or nobody can say now.</param>
-/// <param name="End">Behind the last message, or where the group stands when that is further.</param>
-/// <param name="Lag">Messages that are not done, those leased now among them.</param>
-/// <param name="LagMillis">Age of the oldest of them.</param>
-/// <param name="InFlight">Leased now.</param>
-/// <param name="Error">Why the figures are missing.</param>
+/// <summary>A group's committed offset and lag in one partition.</summary>
+/// <param name="Member">The assigned member; null if the partition is unassigned or the group is shared.</param>
+/// <param name="Committed">The committed offset; None if there is none or it is unavailable.</param>
+/// <param name="End">The offset after the last message, or the committed offset if that is higher.</param>
+/// <param name="Lag">The number of unsettled messages, including leased ones.</param>
+/// <param name="LagMillis">The age of the oldest unsettled message.</param>
+/// <param name="InFlight">The number of leased messages.</param>
+/// <param name="Error">Why the values are unavailable, if they are.</param>
 public sealed record GroupPartition(string Topic, TopicPartition Partition, string? Member, Offset Committed, Offset End, long Lag, long LagMillis, int InFlight, Error Error)
 {
-    /// <summary>As <see cref="Committed"/>, but behind the last message when the group would get none of those that follow.</summary>
+    /// <summary>Like <see cref="Committed"/>, but the offset after the last message if the group has nothing left to receive.</summary>
     public Offset Done => Lag == 0 && !Committed.IsNone ? Offset.Max(Committed, End) : Committed;
 
-    /// <summary>Why messages that the group gave up are not among the dead letters yet; null when none waits for that. They stay in the partition and are tried again.</summary>
+    /// <summary>The error that currently blocks dead-lettering, or null. Blocked messages stay in the partition and are retried.</summary>
     public string? DeadLetterError { get; init; }
 
     /// <summary>Where the group starts if it has no committed offset. None when the leader did not respond.</summary>

@@ -2,13 +2,13 @@ namespace GoQueue.Broker.Groups;
 
 public enum GroupState
 {
-    /// <summary>Nobody has joined; positions are kept.</summary>
+    /// <summary>The group has no members. Its offsets are kept.</summary>
     Empty = 0,
 
-    /// <summary>Every member has what it is to have.</summary>
+    /// <summary>Every member has its target assignment.</summary>
     Stable = 1,
 
-    /// <summary>Some partitions are on their way from one member to another; the others are read on.</summary>
+    /// <summary>Some partitions are moving between members. The others are still consumed.</summary>
     Rebalancing = 2,
 
     /// <summary>Delivers nothing until it is resumed.</summary>

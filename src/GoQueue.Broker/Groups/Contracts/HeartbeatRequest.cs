@@ -2,11 +2,12 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Groups;
 
-/// <param name="Owned">What the member reads now: a partition that it no longer names is given back (G2). Null: as before.</param>
+/// <param name="Owned">The partitions that the member still owns; omitting one releases it (G2). Null means unchanged.</param>
 public sealed record HeartbeatRequest(string Group, string Member, int Epoch, IReadOnlyList<TopicPartition>? Owned)
 {
     /// <summary>
-    /// How long the answer may wait for the assignment to become another than <see cref="Owned"/>; at most the heartbeat interval counts. Zero answers at once.
+    /// How long to wait for an assignment that differs from <see cref="Owned"/>, capped at the heartbeat interval. Zero returns
+    /// immediately.
     /// </summary>
     public TimeSpan MaxWait { get; init; }
 }

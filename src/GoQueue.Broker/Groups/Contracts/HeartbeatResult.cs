@@ -2,6 +2,6 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Groups;
 
-/// <param name="Assignment">What the member may read.</param>
-/// <param name="Revoked">What it is to stop reading, and to leave out of its next heartbeat once it has committed.</param>
+/// <param name="Assignment">The partitions that the member may consume.</param>
+/// <param name="Revoked">The partitions that the member must stop consuming, commit, and then omit from its heartbeats.</param>
 public sealed record HeartbeatResult(int Epoch, IReadOnlyList<TopicPartition> Assignment, IReadOnlyList<TopicPartition> Revoked);

@@ -2,13 +2,13 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Groups;
 
-/// <summary>Says of the offsets of a partition, most of which come in order, whether they are leased.</summary>
+/// <summary>Tests whether offsets are leased. Optimized for mostly ascending offsets.</summary>
 public struct LeaseCursor(IReadOnlyList<LeasedRange> leases)
 {
     private int at;
     private Offset newest;
 
-    /// <summary>The range of the last offset that was leased.</summary>
+    /// <summary>The range that contains the last matched offset.</summary>
     public readonly LeasedRange Current => leases[at];
 
     public bool Covers(Offset offset)

@@ -2,6 +2,6 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Groups;
 
-/// <param name="HeartbeatInterval">How often the member is to be heard of.</param>
-/// <param name="Assignment">What it may read now; more may come with a heartbeat.</param>
+/// <param name="HeartbeatInterval">How often the member must send heartbeats.</param>
+/// <param name="Assignment">The initial assignment. Heartbeat responses may add partitions.</param>
 public sealed record Membership(string Member, int Epoch, TimeSpan HeartbeatInterval, IReadOnlyList<TopicPartition> Assignment);

@@ -3,34 +3,37 @@ using GoQueue.Metadata.Groups;
 
 namespace GoQueue.Broker.Groups;
 
-/// <param name="Topics">At least one. Of a member: null, because its assignment says what it reads.</param>
+/// <param name="Topics">At least one topic. Null for a member, which reads its assignment.</param>
 /// <param name="MaxMessages">1 to 10,000.</param>
-/// <param name="MaxBytes">Bound on the batches that hold the messages; the first message always comes.</param>
-/// <param name="MaxWait">How long to wait while there is nothing; zero answers at once.</param>
-/// <param name="Visibility">How long the messages are leased; null: as the topic says.</param>
+/// <param name="MaxBytes">The size limit for the returned batches. The first message is always returned.</param>
+/// <param name="MaxWait">The long-poll time; zero returns immediately.</param>
+/// <param name="Visibility">The lease duration; null uses the topic's setting.</param>
 public sealed record PollRequest(string Group, IReadOnlyList<string>? Topics, int MaxMessages, int MaxBytes, TimeSpan MaxWait, TimeSpan? Visibility)
 {
-    /// <summary>Where a group that this poll makes begins.</summary>
+    /// <summary>The start position to use if this poll creates the group.</summary>
     public GroupStart Start { get; init; } = GroupStart.Earliest;
 
-    /// <summary>Of a group that this poll makes; null for none, and in an existing group for what it has.</summary>
+    /// <summary>The ordering mode. Null means unordered for a new group and accepts an existing group's mode.</summary>
     public GroupOrder? Order { get; init; }
 
-    /// <summary>Only these of what the caller may read; null for all.</summary>
+    /// <summary>Restricts the poll to these partitions; null allows all that the caller may read.</summary>
     public IReadOnlyCollection<TopicPartition>? Partitions { get; init; }
 
-    /// <summary>Who asks, for the bound on leased messages and for operators: a name the caller gave itself, or its address.</summary>
+    /// <summary>The caller's chosen name or its address, used for the in-flight limit and shown to operators.</summary>
     public string Consumer { get; init; } = string.Empty;
 
-    /// <summary>Of a member of an exclusive group whose last poll brought no answer: what it has leased is delivered again, so that no commit passes over what never arrived.</summary>
+    /// <summary>
+    /// Set by an exclusive member whose last poll got no response. Its leased messages are redelivered, so that no commit skips messages
+    /// that never arrived.
+    /// </summary>
     public bool IsResumed { get; init; }
 
     /// <summary>
-    /// Of a member of an exclusive group, as the last answer said it: what it has leased and never got is delivered again, so that no commit passes over it. Null when the member does
-    /// not tell.
+    /// For an exclusive member, the token from the last poll response, or null if not sent. Leased messages that never arrived are
+    /// redelivered, so that no commit skips them.
     /// </summary>
     public ReceivedDeliveries? Received { get; init; }
 
-    /// <summary>Of a member; null for a caller that never joined.</summary>
+    /// <summary>The member's identity; null for a caller that has not joined.</summary>
     public MemberIdentity? Member { get; init; }
 }

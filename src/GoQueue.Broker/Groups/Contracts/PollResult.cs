@@ -7,7 +7,7 @@ public sealed class PollResult(IReadOnlyList<PolledPartition> partitions) : IDis
 {
     public IReadOnlyList<PolledPartition> Partitions { get; } = partitions;
 
-    /// <summary>For the next poll of a member of an exclusive group; nothing for others.</summary>
+    /// <summary>The token that an exclusive member sends with its next poll; empty for other callers.</summary>
     public ReceivedDeliveries Received { get; init; } = ReceivedDeliveries.Nothing;
 
     public int MessageCount => Partitions.Sum(partition => partition.Leases.Sum(lease => lease.Count));

@@ -4,14 +4,14 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Groups;
 
-/// <summary>Names leased messages for settling them; valid for one delivery. One receipt may stand for several consecutive messages.</summary>
+/// <summary>Identifies one or more consecutive leased messages for settlement. Valid for one delivery.</summary>
 /// <param name="Count">1 or more.</param>
 public readonly record struct Receipt(TopicPartition Partition, Offset First, int Count, long Delivery)
 {
     private const byte Version = 1;
     private const int Size = 1 + 16 + 4 + 8 + 4 + 8;
 
-    /// <summary>The text that callers get and give back: base64url, without padding.</summary>
+    /// <summary>Encodes the receipt for clients as unpadded base64url.</summary>
     public override string ToString()
     {
         Span<byte> bytes = stackalloc byte[Size];
@@ -24,7 +24,7 @@ public readonly record struct Receipt(TopicPartition Partition, Offset First, in
         return Base64Url.EncodeToString(bytes);
     }
 
-    /// <summary>False for anything that <see cref="ToString"/> does not make.</summary>
+    /// <summary>Parses the output of <see cref="ToString"/>. Returns false for any other text.</summary>
     public static bool TryParse(ReadOnlySpan<char> text, out Receipt receipt)
     {
         receipt = default;

@@ -6,12 +6,12 @@ using GoQueue.Core.Fields;
 namespace GoQueue.Broker.Groups;
 
 /// <summary>
-/// The newest delivery that a member of an exclusive group got from each of its partitions. The answer to a poll says it, and the member gives it back with the next one: a leader that has
-/// handed out something else since then knows that it never arrived.
+/// The latest delivery that an exclusive member received from each partition. The member echoes it from one poll response in its next poll,
+/// so that a leader can detect a lost delivery.
 /// </summary>
 public sealed class ReceivedDeliveries
 {
-    /// <summary>Of a member that has got nothing yet.</summary>
+    /// <summary>The value for a member that has received nothing.</summary>
     public static readonly ReceivedDeliveries Nothing = new([]);
 
     private const byte Version = 1;
@@ -21,11 +21,11 @@ public sealed class ReceivedDeliveries
 
     private ReceivedDeliveries(SortedDictionary<TopicPartition, long> newest) => this.newest = newest;
 
-    /// <summary>0 when nothing came from there.</summary>
+    /// <summary>Returns the partition's latest delivery id, or 0.</summary>
     public long Of(TopicPartition partition) => newest.GetValueOrDefault(partition);
 
-    /// <summary>After another poll.</summary>
-    /// <param name="assigned">Others are forgotten.</param>
+    /// <summary>Returns a copy updated with a poll's results.</summary>
+    /// <param name="assigned">The current assignment. Entries for other partitions are dropped.</param>
     public ReceivedDeliveries With(IReadOnlyList<PolledPartition> polled, IEnumerable<TopicPartition> assigned)
     {
         SortedDictionary<TopicPartition, long> next = [];
@@ -45,7 +45,7 @@ public sealed class ReceivedDeliveries
         return new ReceivedDeliveries(next);
     }
 
-    /// <summary>The text that callers get and give back: base64url, without padding; empty for nothing.</summary>
+    /// <summary>Encodes the token for clients as unpadded base64url; empty if it has no entries.</summary>
     public override string ToString()
     {
         if (newest.Count == 0)
@@ -65,7 +65,7 @@ public sealed class ReceivedDeliveries
         return Base64Url.EncodeToString(to.WrittenSpan);
     }
 
-    /// <summary>False for anything that <see cref="ToString"/> does not make.</summary>
+    /// <summary>Parses the output of <see cref="ToString"/>. Returns false for any other text.</summary>
     public static bool TryParse(string text, out ReceivedDeliveries received)
     {
         received = Nothing;

@@ -2,18 +2,18 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Groups;
 
-/// <param name="IsDryRun">Only say what would change.</param>
+/// <param name="IsDryRun">Whether to report the changes without applying them.</param>
 public sealed record ResetOffsetsRequest(string Group, string Topic, ResetTarget Target, bool IsDryRun)
 {
-    /// <summary>Who asks, for those who look for a message that was skipped: a user, or an address. Null when nobody says.</summary>
+    /// <summary>The requesting user or address, recorded in the traces of skipped messages. Null if unknown.</summary>
     public string? By { get; init; }
 
     /// <summary>Null: every partition.</summary>
     public PartitionIndex? Partition { get; init; }
 
     /// <summary>
-    /// What a dry run answered, to be done as it was shown: refused with PreconditionFailed, and nothing moves, when the group stands elsewhere by now. The group may be in use:
-    /// it is paused meanwhile, and members that have partitions of the topic join again. Null: as the target says now.
+    /// A dry-run result to apply exactly. If the group's offsets have changed since, the reset fails with PreconditionFailed and changes
+    /// nothing. An active group is paused meanwhile, and members that own the topic's partitions rejoin. Null resolves the target now.
     /// </summary>
     public IReadOnlyList<PositionChange>? Planned { get; init; }
 }

@@ -2,7 +2,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Groups;
 
-/// <summary>Where a group is to go on.</summary>
+/// <summary>The target of an offset reset.</summary>
 public abstract record ResetTarget
 {
     private ResetTarget()
@@ -18,6 +18,6 @@ public abstract record ResetTarget
     /// <summary>The first message at or after the time; the end when there is none.</summary>
     public sealed record ToTime(UnixMillis Time) : ResetTarget;
 
-    /// <summary>Nowhere: as if it had never read there.</summary>
+    /// <summary>Removes the offset, as if the group had never read the partition.</summary>
     public sealed record Unread : ResetTarget;
 }

@@ -1,28 +1,30 @@
 namespace GoQueue.Broker.Groups;
 
-/// <summary>The answer to a <see cref="RoundStep"/>.</summary>
+/// <summary>The response to a <see cref="RoundStep"/>.</summary>
 public sealed record RoundNews(RoundOutcome Outcome)
 {
     public int Generation { get; init; }
 
-    /// <summary>The one that all members offered and most like best.</summary>
+    /// <summary>The protocol that all members support and the most prefer.</summary>
     public string Protocol { get; init; } = string.Empty;
 
     /// <summary>Id of the member that assigns.</summary>
     public string Leader { get; init; } = string.Empty;
 
-    /// <summary>By the ids of members. For the leader's offer, those of all; for a sync, the member's share if it has one.</summary>
+    /// <summary>
+    /// Entries by member id: all offers in the response to the leader's offer, or the member's assignment, if any, in a sync response.
+    /// </summary>
     public IReadOnlyList<RoundPart> Parts { get; init; } = [];
 }
 
-/// <summary>Numbers are part of formats.</summary>
+/// <summary>The result of a rebalance step. The values are serialized.</summary>
 public enum RoundOutcome
 {
     Done = 0,
 
-    /// <summary>Others are waited for: the member says the same again, which also keeps it alive.</summary>
+    /// <summary>Other members are still awaited. The member resends the step, which also counts as a heartbeat.</summary>
     Waiting = 1,
 
-    /// <summary>Its round is over: it has to offer again.</summary>
+    /// <summary>The member's generation is outdated; it must send a new offer.</summary>
     Outdated = 2,
 }

@@ -2,38 +2,44 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Groups;
 
-/// <summary>What a member says in a group whose members assign the work themselves (docs/adr/0055). Each may be repeated. Names are ASCII; the data means nothing to the broker.</summary>
+/// <summary>
+/// A member's request in a group with client-side assignment (docs/adr/0055). All steps are idempotent. Names are ASCII, and the data is
+/// opaque to the broker.
+/// </summary>
 public abstract record RoundStep
 {
     public const int MaxNameLength = 249;
 
-    /// <summary>Of the parts of one step, and of the offers of all members.</summary>
+    /// <summary>The size limit for one step's parts, and for all members' offers combined.</summary>
     public const int MaxBytes = 8 << 20;
 
-    /// <summary>Of one step, and of the partitions in all of them.</summary>
+    /// <summary>The limit on parts per step, and on the total partitions in those parts.</summary>
     public const int MaxParts = 20_000;
 
-    /// <summary>The member takes part in the next round. Done when all do: the leader is told what each offered for the protocol.</summary>
-    /// <param name="Ticket">The same as long as it waits; another one begins another round.</param>
-    /// <param name="Family">Of its protocols; the same for all members.</param>
-    /// <param name="Protocols">By their names, the one that it likes best first.</param>
-    /// <param name="Patience">How long others are waited for, whole milliseconds.</param>
+    /// <summary>
+    /// Joins the next round, like Kafka's JoinGroup. Completes when all members have joined; the leader then receives each member's data
+    /// for the chosen protocol.
+    /// </summary>
+    /// <param name="Ticket">Stays the same across retries. A new ticket starts a new round.</param>
+    /// <param name="Family">The protocol type, which all members must share.</param>
+    /// <param name="Protocols">The supported protocols by name, in order of preference.</param>
+    /// <param name="Patience">The rebalance timeout, in whole milliseconds.</param>
     public sealed record Offer(Guid Ticket, string Family, IReadOnlyList<RoundPart> Protocols, TimeSpan Patience) : RoundStep;
 
-    /// <summary>The member asks for its share. Done when the leader has assigned.</summary>
-    /// <param name="Shares">By the ids of members; only the leader's count.</param>
+    /// <summary>Requests the member's assignment, like Kafka's SyncGroup. Completes when the leader has assigned.</summary>
+    /// <param name="Shares">Assignments by member id. Used only if sent by the leader.</param>
     public sealed record Sync(int Generation, IReadOnlyList<RoundPart> Shares) : RoundStep;
 
-    /// <summary>The member asks whether its share still holds.</summary>
+    /// <summary>Checks whether the member's assignment is still current.</summary>
     public sealed record Check(int Generation) : RoundStep;
 }
 
-/// <summary>Something that members tell each other.</summary>
+/// <summary>Named opaque data that members exchange.</summary>
 public sealed record RoundPart(string Name, byte[] Data)
 {
-    /// <summary>Of a share: the member may commit positions there.</summary>
+    /// <summary>In an assignment, the partitions for which the member may commit offsets.</summary>
     public IReadOnlyList<TopicPartition> Partitions { get; init; } = [];
 
-    /// <summary>What it counts for against <see cref="RoundStep.MaxBytes"/>.</summary>
+    /// <summary>The size counted toward <see cref="RoundStep.MaxBytes"/>.</summary>
     public int Bytes => Name.Length + Data.Length;
 }

@@ -2,6 +2,8 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Groups;
 
-/// <param name="Error">None when it holds. Codes: UnknownReceipt, LeaseExpired, and those of a publish (NotLeader, DiskFull, OutcomeUnknown, ...).</param>
-/// <param name="LeaseExpiresAt">After an extension.</param>
+/// <param name="Error">
+/// None on success. Errors: UnknownReceipt, LeaseExpired, and those of a publish (NotLeader, DiskFull, OutcomeUnknown, ...).
+/// </param>
+/// <param name="LeaseExpiresAt">The new expiry after an extension.</param>
 public readonly record struct SettleOutcome(Error Error, UnixMillis LeaseExpiresAt);

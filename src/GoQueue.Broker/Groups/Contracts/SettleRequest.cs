@@ -2,11 +2,13 @@ using GoQueue.Broker.Operations;
 
 namespace GoQueue.Broker.Groups;
 
-/// <param name="Receipts">As the caller gave them; those that are no receipts get UnknownReceipt. At most 10,000.</param>
-/// <param name="Delay">Return: until the next delivery; null: the backoff of the topic. Extend: the lease from now on; zero gives the messages back.</param>
-/// <param name="Reason">Return and reject: kept with the dead letter; at most 1,000 characters of it.</param>
+/// <param name="Receipts">At most 10,000 receipts, in request order. Null entries, which failed to parse, get UnknownReceipt.</param>
+/// <param name="Delay">
+/// For Return, the redelivery delay; null uses the topic's backoff. For Extend, the new lease duration; zero releases the messages.
+/// </param>
+/// <param name="Reason">For Return and Reject, the reason stored with the dead-lettered message, truncated to 1,000 characters.</param>
 public sealed record SettleRequest(string Group, Settlement Settlement, IReadOnlyList<Receipt?> Receipts, TimeSpan? Delay = null, string? Reason = null)
 {
-    /// <summary>It takes effect when this transaction is committed; until then the messages stay leased.</summary>
+    /// <summary>If set, the settlement takes effect when this transaction commits. The messages stay leased until then.</summary>
     public ProducerIdentity? Transaction { get; init; }
 }

@@ -1,20 +1,20 @@
 namespace GoQueue.Broker.Groups;
 
-/// <summary>What becomes of leased messages. Numbers are part of the peer protocol.</summary>
+/// <summary>How leased messages are settled. The values are part of the peer protocol.</summary>
 public enum Settlement
 {
-    /// <summary>Done: never delivered to the group again.</summary>
+    /// <summary>Processed; never redelivered to the group.</summary>
     Acknowledge = 1,
 
-    /// <summary>Failed: delivered again after a pause, up to the attempts that the topic allows; then dead-lettered.</summary>
+    /// <summary>Failed (nack); redelivered after a backoff, or dead-lettered once the topic's attempts are exhausted.</summary>
     Return = 2,
 
-    /// <summary>Will never work: straight to the dead letters.</summary>
+    /// <summary>Failed permanently; dead-lettered immediately.</summary>
     Reject = 3,
 
-    /// <summary>Leased for longer, or given back at once without counting as failed.</summary>
+    /// <summary>Extends the lease, or releases the messages without counting a failure.</summary>
     Extend = 4,
 
-    /// <summary>It has outlived its time: to the dead letters if the topic asks for that, else done.</summary>
+    /// <summary>The TTL has expired; dead-lettered if the topic is configured for that, otherwise discarded.</summary>
     Expire = 5,
 }

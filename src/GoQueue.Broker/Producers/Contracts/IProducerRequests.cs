@@ -6,6 +6,6 @@ namespace GoQueue.Broker.Producers;
 /// <summary>Identities for idempotent producers.</summary>
 public interface IProducerRequests
 {
-    /// <summary>A producer id never given out before, with epoch 0. Codes: MetadataUnavailable.</summary>
+    /// <summary>Allocates a new producer id with epoch 0. Errors: MetadataUnavailable.</summary>
     ValueTask<Result<ProducerIdentity>> InitProducerAsync(CancellationToken cancellationToken);
 }

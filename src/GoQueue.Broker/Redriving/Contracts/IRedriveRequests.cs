@@ -2,29 +2,38 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Redriving;
 
-/// <summary>Sending dead letters again, as jobs of the cluster. Any node answers; whichever leads the first partition of the letters does the work.</summary>
+/// <summary>
+/// Manages dead-letter redrives as cluster jobs. Any node serves requests; the leader of the dead-letter topic's first partition runs the
+/// job.
+/// </summary>
 public interface IRedriveRequests
 {
-    /// <summary>Looks through the letters and keeps what it found, to be started by its id. Codes: InvalidArgument, UnknownTopic, PreconditionFailed, and those of reading.</summary>
-    /// <param name="topic">That of the letters.</param>
-    /// <param name="user">For those who look at it later.</param>
-    /// <param name="mayPublish">Letters for other topics stay.</param>
+    /// <summary>
+    /// Scans the dead-letter topic and stores a plan that can be started by id. Errors: InvalidArgument, UnknownTopic, PreconditionFailed,
+    /// and those of a fetch.
+    /// </summary>
+    /// <param name="topic">The dead-letter topic.</param>
+    /// <param name="user">The requesting user, recorded for display.</param>
+    /// <param name="mayPublish">Returns whether a target topic is permitted. Messages for other topics are skipped.</param>
     ValueTask<Result<Redrive>> PlanAsync(string topic, RedriveChoice choice, string user, Func<string, bool> mayPublish, CancellationToken cancellationToken);
 
     /// <summary>
-    /// Begins a plan, or goes on. Codes: UnknownJob, PreconditionFailed (it is over, or other letters fit the plan by now), and those of reading and of the metadata log.
+    /// Starts or resumes a redrive. Errors: UnknownJob, PreconditionFailed (it has finished, or the matching messages have changed), and
+    /// those of a fetch and of the metadata log.
     /// </summary>
     ValueTask<Result<Redrive>> StartAsync(long id, CancellationToken cancellationToken);
 
-    /// <summary>After what is on its way. Codes: UnknownJob, PreconditionFailed (it does not run), and those of the metadata log.</summary>
+    /// <summary>
+    /// Pauses a redrive after its in-flight batch. Errors: UnknownJob, PreconditionFailed (not running), and those of the metadata log.
+    /// </summary>
     ValueTask<Result<Redrive>> PauseAsync(long id, CancellationToken cancellationToken);
 
-    /// <summary>The same for good. Codes: those of a pause.</summary>
+    /// <summary>Cancels a redrive after its in-flight batch. Errors: those of <c>PauseAsync</c>.</summary>
     ValueTask<Result<Redrive>> CancelAsync(long id, CancellationToken cancellationToken);
 
-    /// <summary>Codes: UnknownJob.</summary>
+    /// <summary>Errors: UnknownJob.</summary>
     ValueTask<Result<Redrive>> GetAsync(long id, CancellationToken cancellationToken);
 
-    /// <summary>The newest first.</summary>
+    /// <summary>Lists the redrives, newest first.</summary>
     IReadOnlyList<Redrive> List();
 }

@@ -5,18 +5,18 @@ using GoQueue.Metadata.Jobs;
 
 namespace GoQueue.Broker.Redriving;
 
-/// <summary>Dead letters that are sent again, or are to be: the document of a job, in JSON.</summary>
+/// <summary>A planned or started dead-letter redrive, stored as a job's JSON document.</summary>
 public sealed record Redrive
 {
-    /// <summary>Of the job.</summary>
+    /// <summary>The job id.</summary>
     [JsonIgnore]
     public long Id { get; init; }
 
-    /// <summary>Of the job as it was read.</summary>
+    /// <summary>The job version at the time it was read.</summary>
     [JsonIgnore]
     public long Version { get; init; }
 
-    /// <summary>Of the dead letters.</summary>
+    /// <summary>The id of the dead-letter topic.</summary>
     public required Guid TopicId { get; init; }
 
     public required string Topic { get; init; }
@@ -25,13 +25,13 @@ public sealed record Redrive
 
     public required IReadOnlyList<RedriveTarget> Targets { get; init; }
 
-    /// <summary>Stay: not asked for, or with nowhere to go.</summary>
+    /// <summary>Messages skipped because they do not match the filter or have no valid target.</summary>
     public long Left { get; init; }
 
-    /// <summary>Stay: sent again too often before.</summary>
+    /// <summary>Messages skipped because they have reached the redrive limit.</summary>
     public long TooOften { get; init; }
 
-    /// <summary>Offsets that the plan has not looked at.</summary>
+    /// <summary>The number of offsets that planning did not scan.</summary>
     public long Unread { get; init; }
 
     public RedriveState State { get; init; }
@@ -41,22 +41,22 @@ public sealed record Redrive
     /// <summary>Why it has failed, or what it waits for.</summary>
     public string? Error { get; init; }
 
-    /// <summary>Who planned it.</summary>
+    /// <summary>The user that planned the redrive.</summary>
     public string User { get; init; } = string.Empty;
 
     public long PlannedMs { get; init; }
 
     public long ChangedMs { get; init; }
 
-    /// <summary>To be sent in all.</summary>
+    /// <summary>The total number of messages to redrive.</summary>
     [JsonIgnore]
     public long Letters => Math.Min(Found, Choice.Max ?? long.MaxValue);
 
-    /// <summary>That fitted when it was planned.</summary>
+    /// <summary>The number of messages that matched during planning.</summary>
     [JsonIgnore]
     internal long Found => Targets.Sum(static target => target.Letters);
 
-    /// <summary>Null for a job of another kind.</summary>
+    /// <summary>Parses a job's document. Returns null for another kind of job.</summary>
     public static Redrive? Of(JobImage job)
     {
         try
@@ -72,10 +72,10 @@ public sealed record Redrive
     internal string ToDocument() => JsonSerializer.Serialize(this, RedriveJson.Default.Redrive);
 }
 
-/// <param name="Topic">Where to.</param>
+/// <param name="Topic">The target topic.</param>
 public sealed record RedriveTarget(string Topic, long Letters);
 
-/// <summary>What becomes of a redrive.</summary>
+/// <summary>The state of a redrive.</summary>
 /// <remarks>
 /// <code>
 /// planned, paused, failed --start--> running --> done, failed

@@ -1,44 +1,44 @@
 namespace GoQueue.Broker.Redriving;
 
-/// <summary>Which dead letters are to be sent again, where and how fast, or to be done with for good. Everything that is given has to hold.</summary>
+/// <summary>Selects the dead-lettered messages to redrive or discard, and sets the target and rate. All given filters must match.</summary>
 public sealed record RedriveChoice
 {
     public const int MaxLetters = 1000;
 
     public const int UsualMaxRedrives = 3;
 
-    /// <summary>Exactly this, as far as lists of reasons show one.</summary>
+    /// <summary>Matches this exact reason, after truncation to the length shown in lists.</summary>
     public string? Reason { get; init; }
 
-    /// <summary>A part of it, in any case of letters.</summary>
+    /// <summary>Matches reasons that contain this text, ignoring case.</summary>
     public string? ReasonPart { get; init; }
 
-    /// <summary>That gave them up, as its tenant calls it.</summary>
+    /// <summary>Matches the group that dead-lettered the message, named without its tenant prefix.</summary>
     public string? Group { get; init; }
 
     public string? Key { get; init; }
 
-    /// <summary>Only these.</summary>
+    /// <summary>Matches only these messages.</summary>
     public IReadOnlyList<LetterPlace>? Letters { get; init; }
 
-    /// <summary>By partition: what lies from there on stays. Of a plan always given.</summary>
+    /// <summary>The exclusive end offset per partition. Always set in a plan.</summary>
     public IReadOnlyList<long>? Ends { get; init; }
 
-    /// <summary>Null: each goes back to where it came from.</summary>
+    /// <summary>The target topic. Null returns each message to its source topic.</summary>
     public string? To { get; init; }
 
-    /// <summary>They are sent nowhere: nobody gets them again. How often they were sent before does not count.</summary>
+    /// <summary>Whether to discard the messages instead of republishing them. The redrive limit then does not apply.</summary>
     public bool IsDiscard { get; init; }
 
-    /// <summary>Letters a second at most.</summary>
+    /// <summary>The maximum rate in messages per second.</summary>
     public double? Rate { get; init; }
 
     public long? Max { get; init; }
 
-    /// <summary>A letter that was sent again so often before stays.</summary>
+    /// <summary>Messages already redriven this many times are skipped.</summary>
     public int MaxRedrives { get; init; } = UsualMaxRedrives;
 
-    /// <summary>For people.</summary>
+    /// <summary>Describes the filters for display.</summary>
     public override string ToString()
     {
         string[] parts =
@@ -53,5 +53,5 @@ public sealed record RedriveChoice
     }
 }
 
-/// <summary>Where a letter stands.</summary>
+/// <summary>The partition and offset of a dead-lettered message.</summary>
 public readonly record struct LetterPlace(int Partition, long Offset);

@@ -3,17 +3,17 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Replication;
 
-/// <summary>How much data moving replicas still lack: their leaders know, wherever they are.</summary>
+/// <summary>Queries partition leaders for the progress of replicas being added.</summary>
 public interface ICatchUpRequests
 {
     /// <summary>
-    /// The same progress with what the leaders of the moving partitions say of the added replicas. A leader that does not answer within two seconds is left out: of
-    /// its partitions nothing is known. Never fails otherwise.
+    /// Adds the leaders' reports on the added replicas to the progress. Omits any leader that does not respond within two seconds instead
+    /// of failing.
     /// </summary>
     ValueTask<ReassignmentProgress> AskLeadersAsync(ReassignmentProgress progress, CancellationToken cancellationToken);
 }
 
-/// <summary>A replica that a reassignment brings in.</summary>
-/// <param name="BytesLeft">What it still lacks, about.</param>
-/// <param name="BytesPerSecond">What it took a second since it first asked its leader; 0 before anything came.</param>
+/// <summary>A replica being added by a reassignment.</summary>
+/// <param name="BytesLeft">The estimated remaining bytes.</param>
+/// <param name="BytesPerSecond">The average transfer rate since its first fetch; 0 before any data arrives.</param>
 public sealed record ArrivingReplica(NodeId Node, long BytesLeft, long BytesPerSecond);

@@ -7,15 +7,15 @@ using GoQueue.Storage;
 namespace GoQueue.Broker.Replication.Following;
 
 /// <summary>
-/// Followers that are behind their leader's log start: each gets the leader's snapshot of the fold, checked part by part, and begins anew. A few at a
-/// time, so that a node that was away for long does not ask for everything at once.
+/// Rebuilds followers whose log ends before the leader's log start, by fetching the leader's state snapshot in verified chunks. Concurrency
+/// is limited so that a node returning from a long outage does not request all snapshots together.
 /// </summary>
 internal sealed class CatchUps
 {
     private const int MaxUnderWay = 4;
     private const int PartBytes = 4 << 20;
 
-    /// <summary>A snapshot of more producers than a partition remembers is not one of ours.</summary>
+    /// <summary>Sanity limit: larger than a snapshot with the maximum number of producers.</summary>
     private const long MaxStateBytes = 256L << 20;
 
     private readonly ReplicationOptions options;
@@ -59,7 +59,7 @@ internal sealed class CatchUps
     {
         if (loop.Status is not { FollowedEpoch: { } epoch, View.Leader: { } leader })
         {
-            return default; // nobody to ask; the next view begins anew
+            return default; // no leader; the next view restarts replication
         }
 
         byte[] state = [];
@@ -102,7 +102,7 @@ internal sealed class CatchUps
         }
         catch (OperationCanceledException)
         {
-            return default; // the node stops
+            return default; // shutting down
         }
 
         if (!Partitions.PartitionState.ReadSnapshot(state, at).TryGet(out Partitions.PartitionState? fold, out Error refused))
@@ -116,7 +116,7 @@ internal sealed class CatchUps
         }
         catch (OperationCanceledException)
         {
-            return default; // the node stops
+            return default; // shutting down
         }
 
         if (refused.Code != ErrorCode.None)

@@ -5,7 +5,7 @@ using GoQueue.Replication;
 
 namespace GoQueue.Broker.Replication.Following;
 
-/// <summary>Whole batches of one partition, one after the other, as a leader sent them and checked. Owns one reference of its buffer.</summary>
+/// <summary>Consecutive validated batches of one partition from a fetch response. Owns one reference to its buffer.</summary>
 internal sealed class FetchedRun : IDisposable
 {
     private FetchedRun(BufferSlice slice, Offset first, HashedIds? ids)
@@ -20,13 +20,13 @@ internal sealed class FetchedRun : IDisposable
     /// <summary>Base offset of the first batch.</summary>
     public Offset First { get; }
 
-    /// <summary>Of its messages; null when there are none.</summary>
+    /// <summary>The hashed message ids; null if there are none.</summary>
     public HashedIds? Ids { get; }
 
     /// <summary>
-    /// Checks what a leader sent, once per hop (docs/rules.md, storage rule 3): structure, checksums, offsets that rise, epochs that do not go back and are not
-    /// newer than the leadership. Then takes its own reference. A run that is a small part of the response is copied, so that a tail cache
-    /// does not keep the memory of whole responses for it.
+    /// Validates fetched data once per hop (docs/rules.md, storage rule 3): framing, checksums, increasing offsets, and epochs that neither
+    /// decrease nor exceed the leader's. Then retains the buffer. A run that is a small part of the response is copied, so that the tail
+    /// cache does not pin the whole response.
     /// </summary>
     public static Result<FetchedRun> Check(SharedBuffer response, int start, int length, in FetchAnswer answer)
     {
@@ -34,7 +34,7 @@ internal sealed class FetchedRun : IDisposable
         Offset first = Offset.None;
         Offset next = Offset.Zero;
         LeaderEpoch epoch = LeaderEpoch.Zero;
-        HashedIds? ids = null; // of a refused run they are left to the collector
+        HashedIds? ids = null; // left to the GC if validation fails
         for (int at = 0; at < length;)
         {
             if (length - at < RecordBatchLayout.HeaderSize)

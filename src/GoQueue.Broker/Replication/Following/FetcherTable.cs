@@ -4,7 +4,7 @@ using GoQueue.Core.Peers;
 
 namespace GoQueue.Broker.Replication.Following;
 
-/// <summary>The fetchers of this node, one per leader it follows, and which of them each partition is at. Any thread.</summary>
+/// <summary>Holds one replica fetcher per leader and maps each followed partition to its fetcher. Thread-safe.</summary>
 internal sealed class FetcherTable(ReplicationOptions options, BrokerEnvironment environment, IPeerTransport peers, ReassignmentThrottle throttle)
 {
     private readonly Lock gate = new();

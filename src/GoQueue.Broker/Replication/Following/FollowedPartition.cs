@@ -2,11 +2,11 @@ using GoQueue.Broker.PartitionLoops;
 
 namespace GoQueue.Broker.Replication.Following;
 
-/// <summary>A partition in a fetcher. Guarded by the fetcher's gate.</summary>
+/// <summary>A partition's state in a fetcher. Guarded by the fetcher's lock.</summary>
 internal sealed class FollowedPartition(PartitionLoop loop)
 {
     public PartitionLoop Loop { get; } = loop;
 
-    /// <summary>Its position is to be sent, and it stands in the list of those.</summary>
+    /// <summary>Whether the partition is queued to send its position.</summary>
     public bool IsDirty { get; set; }
 }

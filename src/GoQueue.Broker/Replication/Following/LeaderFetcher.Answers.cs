@@ -7,10 +7,10 @@ using GoQueue.Replication.Wire;
 
 namespace GoQueue.Broker.Replication.Following;
 
-/// <content>The exchange with the leader, and what its answers change.</content>
+/// <content>Sends fetch requests and handles their responses.</content>
 internal sealed partial class LeaderFetcher
 {
-    /// <summary>Never fails.</summary>
+    /// <summary>Sends one request and handles its response. Never throws.</summary>
     private async Task ExchangeAsync(ReplicaFetchRequest request, Exchange exchange)
     {
         bool isFine = false;
@@ -32,7 +32,7 @@ internal sealed partial class LeaderFetcher
         }
         catch (OperationCanceledException) when (stopped.IsCancellationRequested)
         {
-            // the end is asked for
+            // Shutting down.
         }
         catch (Exception failure)
         {
@@ -42,7 +42,7 @@ internal sealed partial class LeaderFetcher
         Ended(isFine, exchange, fed);
     }
 
-    /// <param name="fed">Partitions that got data by it.</param>
+    /// <param name="fed">The number of partitions that received data.</param>
     private void Ended(bool isFine, Exchange exchange, int fed = 0)
     {
         lock (gate)
@@ -50,7 +50,8 @@ internal sealed partial class LeaderFetcher
             if (underWay.Remove(exchange) && !isFine)
             {
                 session = 0;
-                underWay.Clear(); // an answer that is still on its way must not bring the session back: what this one carried would never be asked for again
+                // An in-flight response must not revive the session, or the data of the failed request would never be fetched again.
+                underWay.Clear();
                 isPaused = true;
                 if (!isStopped)
                 {
@@ -59,14 +60,14 @@ internal sealed partial class LeaderFetcher
             }
             else if (fed >= partitions.Count && dirty.Count == 0 && forgotten.Count == 0)
             {
-                return; // the leader has nothing for any of them before it hears their next positions; should none come, the next tick asks
+                return; // The leader sends nothing until it gets new positions. If none follow, the next tick sends a request.
             }
         }
 
         Pump();
     }
 
-    /// <summary>False when the session is over.</summary>
+    /// <summary>Processes a response. Returns false if the session has ended.</summary>
     private bool Take(SharedBuffer response, Exchange exchange, out int fed)
     {
         fed = 0;
@@ -112,7 +113,7 @@ internal sealed partial class LeaderFetcher
 
         if (loop is null)
         {
-            return; // left meanwhile
+            return; // no longer followed
         }
 
         if (entry.DataBytes > 0 && loop.IsBeingAdded)

@@ -5,16 +5,17 @@ using GoQueue.Replication.Wire;
 namespace GoQueue.Broker.Replication.Following;
 
 /// <content>
-/// Answers that do not come although the link stands. What one carried is not sent again within its session, so its partitions would stand still until it times out, and acknowledgements and the
-/// ends of transactions with them. The time-out cannot be short: megabytes take long on a slow network. So the leader is asked for something small behind a late answer. Answers keep their order on
-/// the way: when the small one comes first, the other is lost, and the session begins anew.
+/// Detects responses lost on a live link. A session never resends data, so a lost response stalls its partitions, their acknowledgements
+/// and their transactions until the timeout. That timeout must be long enough for large responses on slow networks. When a response is
+/// late, the fetcher therefore sends a small probe. Responses arrive in order, so if the probe's arrives first, the other was lost and the
+/// session restarts.
 /// </content>
 internal sealed partial class LeaderFetcher
 {
-    /// <summary>The leader refuses it at once, and its session with this follower goes on.</summary>
+    /// <summary>The probe's session id. The leader rejects it immediately without affecting the real session.</summary>
     private const long NoSession = long.MaxValue;
 
-    /// <summary>An answer is late so long after its wait. The question behind it waits as long, and is asked again.</summary>
+    /// <summary>How long after its long-poll time a response counts as late. Also the probe's timeout, after which it is resent.</summary>
     private static readonly TimeSpan Lateness = TimeSpan.FromMilliseconds(500);
 
     private bool isAskingAfter;
@@ -36,7 +37,7 @@ internal sealed partial class LeaderFetcher
         Remember(AskAfterAsync(late));
     }
 
-    /// <summary>Never fails.</summary>
+    /// <summary>Sends a probe and ends the session if the late response was lost. Never throws.</summary>
     private async Task AskAfterAsync(Exchange late)
     {
         bool isLost = false;
@@ -52,7 +53,7 @@ internal sealed partial class LeaderFetcher
         }
         catch (OperationCanceledException) when (stopped.IsCancellationRequested)
         {
-            // the end is asked for
+            // Shutting down.
         }
 
         lock (gate)

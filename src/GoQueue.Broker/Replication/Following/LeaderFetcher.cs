@@ -8,17 +8,17 @@ using GoQueue.Replication.Wire;
 namespace GoQueue.Broker.Replication.Following;
 
 /// <summary>
-/// This node's fetch session with one leader: the partitions it follows there. A partition goes its round on its own (position sent, data received, appended,
-/// flushed, next position); what is ready when a request leaves goes with it. At most two requests are under way: one waits at the leader, one reports.
+/// This node's fetch session with one leader. Each partition cycles independently: send position, receive data, append, flush. A request
+/// carries all positions that are ready. At most two requests are in flight: one long-polls and one reports positions.
 /// </summary>
 /// <remarks>
-/// Whoever changes something sends what is due, on its own thread (<see cref="Pump"/>): the flush of a follower is on the way of every acknowledgement, and
-/// waking another thread behind it costs more than the request.
+/// The thread that changes state also sends any due request (<see cref="Pump"/>). The follower's fsync is on the critical path of every
+/// acknowledgement, and a thread switch would cost more than the request.
 /// <code>
-/// session    meaning                                              leaves by
-/// none       the next request names every partition and waits     its answer: open; a failure: none, after a pause
-///            for its answer alone
-/// open       requests name what changed                           a refusal or failure: none
+/// session   meaning                                       transition
+/// none      the next request lists every partition and    response -> open; failure -> none, after a backoff
+///           is the only one in flight
+/// open      requests list only changes                    rejection or failure -> none
 /// </code>
 /// </remarks>
 internal sealed partial class LeaderFetcher
@@ -63,7 +63,7 @@ internal sealed partial class LeaderFetcher
 
     private TimeSpan Now => environment.Time.GetElapsedTime(0);
 
-    /// <summary>Begins with a partition, or begins anew: its position is sent.</summary>
+    /// <summary>Starts or restarts fetching a partition by sending its position.</summary>
     public void Follow(PartitionLoop loop)
     {
         lock (gate)
@@ -94,7 +94,7 @@ internal sealed partial class LeaderFetcher
         Pump();
     }
 
-    /// <summary>The partition's position changed: tell the leader.</summary>
+    /// <summary>Sends the partition's new position to the leader.</summary>
     public void Positioned(PartitionLoop loop)
     {
         lock (gate)
@@ -108,7 +108,7 @@ internal sealed partial class LeaderFetcher
         Pump();
     }
 
-    /// <summary>The leader refused: ask again after a pause.</summary>
+    /// <summary>Retries the partition after a backoff.</summary>
     public void RetryLater(PartitionLoop loop)
     {
         lock (gate)
@@ -121,7 +121,9 @@ internal sealed partial class LeaderFetcher
         }
     }
 
-    /// <summary>The link is up again, the registration changed, or the pause is over: what waits goes at once. Also called at every tick.</summary>
+    /// <summary>
+    /// Ends the backoff and sends due requests. Called on every tick, when the backoff expires, and after a link or registration change.
+    /// </summary>
     public void RetryNow()
     {
         AskAfterLate();
@@ -133,7 +135,7 @@ internal sealed partial class LeaderFetcher
         Pump();
     }
 
-    /// <summary>Returns when nothing of it is under way any more.</summary>
+    /// <summary>Stops fetching and waits for in-flight requests.</summary>
     public async Task StopAsync()
     {
         Task[] last;
@@ -163,7 +165,7 @@ internal sealed partial class LeaderFetcher
         }
     }
 
-    /// <summary>Never put off by those that come later. Under the gate.</summary>
+    /// <summary>Arms the retry timer unless it is already armed. The caller holds <c>gate</c>.</summary>
     private void RetryWithin(TimeSpan pause)
     {
         if (!isRetryAsked)
@@ -193,8 +195,8 @@ internal sealed partial class LeaderFetcher
     }
 
     /// <summary>
-    /// Sends the requests that are due. One caller at a time, so that they leave in their order; who comes meanwhile leaves it to that one. Outside the gate;
-    /// bounded by the requests that may be under way.
+    /// Sends due requests, up to the in-flight limit. Only one thread sends at a time, which keeps requests in order; concurrent callers
+    /// leave their work to it. Call without holding <c>gate</c>.
     /// </summary>
     private void Pump()
     {
@@ -229,7 +231,7 @@ internal sealed partial class LeaderFetcher
         }
     }
 
-    /// <summary>The next request when one is due: something changed, or none waits at the leader.</summary>
+    /// <summary>Builds the next request if a position has changed or no request is in flight.</summary>
     private (ReplicaFetchRequest Request, Exchange Exchange)? Draft()
     {
         BrokerEpoch brokerEpoch = environment.Registration.Value;
@@ -275,11 +277,11 @@ internal sealed partial class LeaderFetcher
             }
         }
 
-        // Of the session that its positions were chosen for, also when that has ended since: in another one it would name too little.
+        // Use the session for which the positions were chosen, even if it has ended. In another session the list would be incomplete.
         return (new ReplicaFetchRequest(of.Session, of.Sequence, brokerEpoch, (int)options.FetchMaxWait.TotalMilliseconds, options.FetchMaxBytes, positions, gone) { TakesOffers = true }, exchange);
     }
 
-    /// <summary>Replicas that are being added ask for nothing more while the bound on them is reached. Under the gate.</summary>
+    /// <summary>Defers replicas being added while the reassignment throttle is exhausted. The caller holds <c>gate</c>.</summary>
     private void Postpone(List<FollowedPartition> named)
     {
         TimeSpan wait = throttle.WaitIn();
@@ -308,7 +310,7 @@ internal sealed partial class LeaderFetcher
         }
     }
 
-    /// <summary>A request that was sent at that time.</summary>
+    /// <summary>An in-flight request and its send time.</summary>
     private sealed class Exchange(TimeSpan sentAt)
     {
         public TimeSpan SentAt => sentAt;

@@ -3,21 +3,21 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Replication.Following;
 
-/// <summary>Work for partitions in the order asked for: one at a time for each, a few at a time for all.</summary>
+/// <summary>A FIFO job queue with bounded concurrency and at most one running job per partition.</summary>
 /// <param name="maxUnderWay">At least 1.</param>
-/// <param name="work">Ends by itself when cancelled, and reports its failures itself.</param>
+/// <param name="work">The job. It must honour cancellation and report its own failures.</param>
 internal sealed class PartitionJobs(int maxUnderWay, Func<PartitionLoop, CancellationToken, Task> work)
 {
     private readonly Lock gate = new();
     private readonly Queue<PartitionLoop> waiting = new();
-    private readonly Dictionary<TopicPartition, PartitionLoop?> known = []; // waiting or worked on; with a loop: asked for again while worked on
+    private readonly Dictionary<TopicPartition, PartitionLoop?> known = []; // queued or running; non-null if requested again while running
     private readonly HashSet<TopicPartition> working = [];
     private readonly QueueWorkers underWay = new(maxUnderWay);
     private readonly CancellationTokenSource stopping = new();
 
     /// <summary>
-    /// Asks for the work. A partition that waits already is passed over; one that is worked on is worked on again afterwards, because what the work brought
-    /// about may be what asks: it is over only when this knows. Any thread.
+    /// Queues a job unless one is already queued. If one is running, it runs again afterwards, because the job itself can trigger the next
+    /// request before it finishes. Thread-safe.
     /// </summary>
     public void Add(PartitionLoop loop)
     {
@@ -55,7 +55,7 @@ internal sealed class PartitionJobs(int maxUnderWay, Func<PartitionLoop, Cancell
 
     private async Task WorkAsync(QueueWorkers.Worker worker)
     {
-        await Task.Yield(); // never on the caller's stack: it is a turn
+        await Task.Yield(); // do not run inline on the partition loop
         while (Next(worker) is { } loop)
         {
             try

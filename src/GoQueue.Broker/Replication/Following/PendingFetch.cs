@@ -12,13 +12,14 @@ using GoQueue.Storage.Pending;
 namespace GoQueue.Broker.Replication.Following;
 
 /// <summary>
-/// Takes over from a leader the files of long-pending state that a snapshot counts on, into a directory aside that becomes that of the new log. What came in an earlier attempt is not asked for again.
+/// Copies the pending files that a snapshot needs from the leader into a staging directory, which becomes the new log's directory. Skips
+/// what earlier attempts copied.
 /// </summary>
 internal sealed class PendingFetch(ReplicationOptions options, BrokerEnvironment environment, IPeerTransport peers, ReassignmentThrottle throttle)
 {
     private const int PartBytes = 1 << 20;
 
-    /// <summary>None when all is there, or nothing is needed.</summary>
+    /// <summary>Copies the files. Returns None on success or if none is needed.</summary>
     public async ValueTask<Error> RunAsync(PartitionLoop loop, NodeId leader, LeaderEpoch epoch, PartitionState snapshot, Func<ILogDirectory> openAside, CancellationToken cancellationToken)
     {
         SegmentAsker asker = new(loop.Partition, epoch, environment.Registration.Value);

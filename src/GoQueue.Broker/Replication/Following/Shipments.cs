@@ -9,12 +9,14 @@ using GoQueue.Storage.Shipping;
 namespace GoQueue.Broker.Replication.Following;
 
 /// <summary>
-/// Followers that are far behind take sealed segments of their leader whole (ADR 0014): the manifest, then the bytes in parts of which a bounded number is
-/// under way, each repeated until it is there or the leadership is over; then the segment is verified and adopted, and the follower asks on from its end.
+/// Copies whole sealed segments to followers that lag far (ADR 0014). Fetches the manifest, then the data with a bounded number of chunks
+/// in flight, retrying each while the leader epoch lasts. The segment is then verified and installed, and fetching resumes at its end.
 /// </summary>
 internal sealed class Shipments
 {
-    /// <summary>Attempts of one part, with the retry pause between them: a leader that is gone for longer is followed by another, or the manifest is asked for anew.</summary>
+    /// <summary>
+    /// Maximum attempts per chunk, with a backoff in between. After a longer outage, a new leader takes over or the transfer restarts.
+    /// </summary>
     private const int MaxAttempts = 100;
 
     private readonly ReplicationOptions options;
@@ -47,7 +49,7 @@ internal sealed class Shipments
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            return; // the node stops
+            return; // shutting down
         }
         catch (Exception failure)
         {
@@ -58,16 +60,16 @@ internal sealed class Shipments
         {
             Log.ShipmentFailed(environment.Logger, loop.Partition, loop.Status.View.Leader ?? default, why);
             environment.Metrics.ShipmentRefused();
-            replication.RetryLater(loop); // with a fetch: what comes next is the leader's decision again
+            replication.RetryLater(loop); // resume with a fetch, so that the leader chooses the next step
         }
     }
 
-    /// <summary>One segment. Null when it is adopted, or when nobody is followed any more.</summary>
+    /// <summary>Transfers one segment. Returns null on success or if the replica is no longer a follower.</summary>
     private async Task<Error?> TakeNextAsync(PartitionLoop loop, CancellationToken cancellationToken)
     {
         if (loop.Status is not { FollowedEpoch: { } epoch, View.Leader: { } leader })
         {
-            return null; // nobody to ask; the next view begins anew
+            return null; // no leader; the next view restarts replication
         }
 
         SegmentAsker asker = new(loop.Partition, epoch, environment.Registration.Value);
@@ -102,7 +104,7 @@ internal sealed class Shipments
         return await environment.Readers.RunAsync(() => incoming.Complete(epoch)) ?? await loop.AdoptAsync(incoming, epoch);
     }
 
-    /// <summary>All bytes, in order; what was asked for is waited for also when the rest is given up.</summary>
+    /// <summary>Downloads the segment in order. Awaits outstanding requests even after a failure.</summary>
     private async Task<Error?> PullAsync(PartitionLoop loop, NodeId leader, SegmentAsker asker, SegmentManifest manifest, IncomingSegment incoming, CancellationToken cancellationToken)
     {
         Queue<Task<Result<SharedBuffer>>> underWay = new();
@@ -156,7 +158,7 @@ internal sealed class Shipments
         }
     }
 
-    /// <summary>One part, asked for again after a pause while the link or the leader has trouble: what is there already need not come again.</summary>
+    /// <summary>Fetches one chunk, retrying transient errors so that completed chunks need not be fetched again.</summary>
     private async Task<Result<SharedBuffer>> AskAsync(PartitionLoop loop, NodeId leader, SegmentAsker asker, SegmentManifest manifest, long position, int length, CancellationToken cancellationToken)
     {
         for (int attempt = 1; ; attempt++)

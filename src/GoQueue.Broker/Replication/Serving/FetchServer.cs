@@ -5,7 +5,7 @@ using GoQueue.Replication.Wire;
 
 namespace GoQueue.Broker.Replication.Serving;
 
-/// <summary>Answers the fetches of followers: finds or opens the session of each. One session per follower; a new one ends the old.</summary>
+/// <summary>Serves replica fetches. Each follower has one session; opening a new one ends the old one.</summary>
 internal sealed class FetchServer : IDisposable
 {
     private readonly ReplicationOptions options;
@@ -57,7 +57,7 @@ internal sealed class FetchServer : IDisposable
             return new(error);
         }
 
-        // Up to the first wait this runs for one request of a follower after the other, in the order sent.
+        // Until the first await, a follower's requests run sequentially in send order.
         FollowerSession? session = FindOrOpen(message, request);
         if (session is null || !session.Take(request))
         {
@@ -68,7 +68,7 @@ internal sealed class FetchServer : IDisposable
         return FinishAsync(session, request);
     }
 
-    /// <summary>A caller whose link ended is answered all the same, for nobody, no later than its wait.</summary>
+    /// <summary>Completes the request within its long-poll time, even if the follower has disconnected.</summary>
     private static async ValueTask<Result<PeerReply>> FinishAsync(FollowerSession session, ReplicaFetchRequest request) => await session.AnswerAsync(request);
 
     private FollowerSession? FindOrOpen(in PeerMessage message, ReplicaFetchRequest request)
@@ -83,7 +83,7 @@ internal sealed class FetchServer : IDisposable
                 return session is not null && session.Id == request.Session && session.Incarnation == message.Incarnation ? session : null;
             }
 
-            // Ids of different lives of this node differ: the registration is part of them.
+            // The broker epoch makes session ids unique across restarts.
             long id = (environment.Registration.Value.Value << 24) + (++opened & 0xFFFFFF);
             ended = session;
             session = new FollowerSession(Math.Max(id, 1), message.From, message.Incarnation, options, environment, table, throttle);

@@ -7,7 +7,7 @@ using GoQueue.Storage;
 
 namespace GoQueue.Broker.Replication.Serving;
 
-/// <content>What goes into an answer: what is owed, data of the partitions that have some, news of high watermarks and starts.</content>
+/// <content>Builds fetch responses from pending errors and divergences, partition data, and watermark and log start updates.</content>
 internal sealed partial class FollowerSession
 {
     private async ValueTask<PeerReply> BuildAsync(ReplicaFetchRequest request)
@@ -31,7 +31,7 @@ internal sealed partial class FollowerSession
         return new PeerReply(head, body);
     }
 
-    /// <param name="position">As it was when it was taken: the next one may come any time.</param>
+    /// <param name="position">A copy of the fetch position, which a new request may replace at any time.</param>
     private SessionPartition? NextReady(out FetchPosition position)
     {
         lock (gate)
@@ -41,7 +41,7 @@ internal sealed partial class FollowerSession
                 partition.IsReady = false;
                 if (partition.IsArmed)
                 {
-                    partition.IsArmed = false; // its answer is this one
+                    partition.IsArmed = false; // this response serves the position
                     position = partition.Position;
                     return partition;
                 }
@@ -52,7 +52,9 @@ internal sealed partial class FollowerSession
         }
     }
 
-    /// <summary>Adds the partition's data or the offer of a segment, or arms it again when there is none. Answers the bytes.</summary>
+    /// <summary>
+    /// Adds the partition's data or a segment offer, or re-arms the partition if there is neither. Returns the byte count.
+    /// </summary>
     private async ValueTask<int> ReadAsync(SessionPartition partition, FetchPosition position, int maxBytes, bool takesOffers, List<PartitionFetched> entries, List<BufferSlice> body)
     {
         if (MustHold(partition))
@@ -75,7 +77,8 @@ internal sealed partial class FollowerSession
 
         LogRead read = await partition.Loop.Reader.ReadForFollowerAsync(position.FetchOffset, most);
         LeaderMarks marks = partition.Loop.Marks;
-        ErrorCode error = partition.Loop.Status.LeadingEpoch != position.LeaderEpoch ? ErrorCode.NotLeader : read.Error?.Code ?? ErrorCode.None; // read under one leadership, or not at all
+        // discard the read if the leader epoch changed
+        ErrorCode error = partition.Loop.Status.LeadingEpoch != position.LeaderEpoch ? ErrorCode.NotLeader : read.Error?.Code ?? ErrorCode.None;
         if (error != ErrorCode.None)
         {
             Release(read.Slices);
@@ -110,7 +113,7 @@ internal sealed partial class FollowerSession
         return bytes;
     }
 
-    /// <summary>New high watermarks and starts travel with whatever goes.</summary>
+    /// <summary>Piggybacks high watermark and log start updates on the response.</summary>
     private void AddNews(List<PartitionFetched> entries)
     {
         lock (gate)

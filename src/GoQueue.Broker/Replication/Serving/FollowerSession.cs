@@ -8,13 +8,15 @@ using GoQueue.Storage;
 namespace GoQueue.Broker.Replication.Serving;
 
 /// <summary>
-/// A follower's fetch session at this leader: what it follows here, what it is owed, and the request that waits. Requests come one after the other
-/// (<see cref="Take"/>); watchers of the partitions call in from any thread.
+/// The leader's side of a follower's fetch session: its partitions, pending response entries and parked request. Requests are processed
+/// sequentially (<see cref="Take"/>); partition events arrive on any thread.
 /// </summary>
-/// <remarks>Whoever has news answers the waiting request on its own thread: a change of threads on the way of every acknowledgement is paid by all.</remarks>
+/// <remarks>
+/// The thread that raises an event completes the parked request inline, to avoid a thread switch on the path of every acknowledgement.
+/// </remarks>
 internal sealed partial class FollowerSession : IDisposable
 {
-    /// <summary>For a follower that cannot append: enough to notice when it can again.</summary>
+    /// <summary>The reduced response size for a follower that cannot append, enough to detect its recovery.</summary>
     private const int StuckBytes = 64 << 10;
 
     private readonly NodeId follower;
@@ -31,7 +33,8 @@ internal sealed partial class FollowerSession : IDisposable
     private readonly ITimer heldTimer;
     private readonly ITimer newsTimer;
     private readonly ITimer waitTimer;
-    private TaskCompletionSource? waiting; // of the request that waits; a newer one takes its place. Completed outside the gate only: its continuation runs then and there
+    // The parked request, which a newer one replaces. Complete it only outside the lock, because its continuation runs inline.
+    private TaskCompletionSource? waiting;
     private int nextSequence;
     private bool isTimed;
     private bool isClosed;
@@ -54,7 +57,7 @@ internal sealed partial class FollowerSession : IDisposable
 
     public Guid Incarnation { get; }
 
-    /// <summary>Takes in what a request says; false when one before it was lost. Called for one request after the other.</summary>
+    /// <summary>Applies a request to the session. Returns false on a sequence gap. Calls must be sequential.</summary>
     public bool Take(ReplicaFetchRequest request)
     {
         if (request.Sequence != nextSequence)
@@ -76,7 +79,9 @@ internal sealed partial class FollowerSession : IDisposable
         return true;
     }
 
-    /// <summary>The answer to the request that <see cref="Take"/> took last: at once when something is owed, else when it comes or the time is over.</summary>
+    /// <summary>
+    /// Responds to the request last passed to <see cref="Take"/>, as soon as there is something to send or its wait expires.
+    /// </summary>
     public async ValueTask<PeerReply> AnswerAsync(ReplicaFetchRequest request)
     {
         await Park(request.MaxWaitMillis);
@@ -87,7 +92,7 @@ internal sealed partial class FollowerSession : IDisposable
     {
         if (!partition.IsArmed)
         {
-            return; // a racing position looks at the end of the log itself once it is armed
+            return; // a concurrent Arm checks the log end itself
         }
 
         TaskCompletionSource? woken;
@@ -136,7 +141,7 @@ internal sealed partial class FollowerSession : IDisposable
         woken?.SetResult();
     }
 
-    /// <summary>Ends the session: a waiting request is answered, the partitions are left.</summary>
+    /// <summary>Ends the session, completes any parked request and stops watching the partitions.</summary>
     public void Dispose()
     {
         List<SessionPartition> all;
@@ -195,12 +200,13 @@ internal sealed partial class FollowerSession : IDisposable
         {
             if (partition.IsArmed || partition.Position.LeaderEpoch != position.LeaderEpoch)
             {
-                partition.Sent = LeaderMarks.None; // news of an older round may have come too late to be heeded
+                partition.Sent = LeaderMarks.None; // the follower may have ignored updates from an older round
             }
 
             partition.Position = position;
             partition.IsArmed = verdict.IsServed;
-            Interlocked.MemoryBarrier(); // who appends moves the end and then looks whether this is armed; here it is the other way round, so one of the two sees the other
+            // An appender moves the log end and then reads IsArmed. This code does the reverse, so one of them sees the other.
+            Interlocked.MemoryBarrier();
             if (!verdict.IsServed)
             {
                 woken = Owe(partition, Answer(position, marks) with { Error = verdict.Error, Diverging = verdict.Diverging });
@@ -241,7 +247,7 @@ internal sealed partial class FollowerSession : IDisposable
     private static FetchAnswer Answer(in FetchPosition position, in LeaderMarks marks) =>
         new(position.LeaderEpoch, position.Round, ErrorCode.None, EpochEnd.Undefined, marks.HighWatermark, marks.FirstKept) { PromisedStart = marks.PromisedStart, LogStart = marks.LogStart };
 
-    /// <summary>Under the gate; the caller completes what it answers behind it.</summary>
+    /// <summary>Queues a response entry. Call with <c>gate</c> held, and complete the returned source after releasing it.</summary>
     private TaskCompletionSource? Owe(SessionPartition partition, in FetchAnswer answer)
     {
         partition.IsArmed = false;
@@ -249,7 +255,9 @@ internal sealed partial class FollowerSession : IDisposable
         return TakeWaiting();
     }
 
-    /// <summary>Under the gate; the caller completes what it answers behind it.</summary>
+    /// <summary>
+    /// Queues a partition that has data. Call with <c>gate</c> held, and complete the returned source after releasing it.
+    /// </summary>
     private TaskCompletionSource? MarkReady(SessionPartition partition)
     {
         if (partition.IsArmed && !partition.IsReady && !partition.IsHeld && !isClosed)
@@ -261,7 +269,7 @@ internal sealed partial class FollowerSession : IDisposable
         return ready.Count > 0 ? TakeWaiting() : null;
     }
 
-    /// <summary>What is owed to a replica that is being added waits until the bound allows more. False when it need not wait.</summary>
+    /// <summary>Holds back data for a replica being added while the throttle is exhausted. Returns false if it can be sent now.</summary>
     private bool MustHold(SessionPartition partition)
     {
         TimeSpan wait = partition.Loop.IsAdding(follower) ? throttle.WaitOut() : TimeSpan.Zero;
@@ -308,7 +316,7 @@ internal sealed partial class FollowerSession : IDisposable
         return woken;
     }
 
-    /// <summary>A time is over: the request is answered with what there is.</summary>
+    /// <summary>Completes the parked request when a timer expires.</summary>
     private void EndWait(bool ofNews)
     {
         TaskCompletionSource? woken;
@@ -321,7 +329,7 @@ internal sealed partial class FollowerSession : IDisposable
         woken?.SetResult();
     }
 
-    /// <summary>What to wait for, or nothing to answer at once. The request that waited before is answered now.</summary>
+    /// <summary>Parks a request, or returns a completed task if it can respond now. Completes any previously parked request.</summary>
     private Task Park(int maxWaitMillis)
     {
         TaskCompletionSource? before;
@@ -331,7 +339,7 @@ internal sealed partial class FollowerSession : IDisposable
             before = TakeWaiting();
             if (maxWaitMillis > 0 && !isClosed && ready.Count == 0 && owed.Count == 0)
             {
-                waiting = parked = new TaskCompletionSource(); // continued by whoever completes it: see the remarks
+                waiting = parked = new TaskCompletionSource(); // continues inline; see the class remarks
                 waitTimer.Change(TimeSpan.FromMilliseconds(maxWaitMillis), Timeout.InfiniteTimeSpan);
                 if (news.Count > 0 && !isTimed)
                 {

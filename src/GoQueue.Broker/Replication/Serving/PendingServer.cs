@@ -7,7 +7,7 @@ using GoQueue.Storage.Pending;
 
 namespace GoQueue.Broker.Replication.Serving;
 
-/// <summary>Gives the files of long-pending state that a snapshot of the fold counts on: their list, then their bytes part by part. Nothing is remembered between requests.</summary>
+/// <summary>Serves the pending files that a state snapshot needs: first their list, then their data in chunks. Stateless.</summary>
 internal sealed class PendingServer(PartitionTable table, ReassignmentThrottle throttle, ITurnScheduler readers)
 {
     private const int MaxPartBytes = 4 << 20;

@@ -6,7 +6,7 @@ using GoQueue.Storage;
 
 namespace GoQueue.Broker.Replication.Serving;
 
-/// <summary>Gives sealed segments to followers that are far behind: the manifest of one, then its bytes part by part. Nothing is remembered between requests.</summary>
+/// <summary>Serves sealed segments to followers that lag far: first the manifest, then the data in chunks. Stateless.</summary>
 internal sealed class SegmentServer(PartitionTable table, ReassignmentThrottle throttle)
 {
     private const int MaxPartBytes = 4 << 20;
@@ -49,7 +49,7 @@ internal sealed class SegmentServer(PartitionTable table, ReassignmentThrottle t
         return new PeerReply(SegmentFetchCodec.EncodePartHead(bytes.Span), [new BufferSlice(bytes, 0, bytes.Length)]);
     }
 
-    /// <summary>Only the leadership that offered it goes on giving: within it the log does not change below its end.</summary>
+    /// <summary>Requires the leader epoch in which the segment was offered, because within an epoch the log is never truncated.</summary>
     private Result<PartitionLoop> Find(in SegmentAsker asker)
     {
         if (!table.TryGet(asker.Partition, out PartitionLoop? loop, out Error error))

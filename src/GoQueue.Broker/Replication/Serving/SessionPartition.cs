@@ -4,7 +4,7 @@ using GoQueue.Replication;
 
 namespace GoQueue.Broker.Replication.Serving;
 
-/// <summary>One partition in a follower's session. Its state is guarded by the session's gate.</summary>
+/// <summary>One partition in a follower's session. Guarded by the session's lock.</summary>
 internal sealed class SessionPartition(FollowerSession session, PartitionLoop loop) : IReplicaWatcher
 {
     public PartitionLoop Loop { get; } = loop;
@@ -12,19 +12,19 @@ internal sealed class SessionPartition(FollowerSession session, PartitionLoop lo
     /// <summary>The follower's newest position.</summary>
     public FetchPosition Position { get; set; }
 
-    /// <summary>An answer is owed: data when there is some.</summary>
+    /// <summary>Whether the position awaits a response, which is sent when data is available.</summary>
     public bool IsArmed { get; set; }
 
-    /// <summary>Stands in the session's list of those with data.</summary>
+    /// <summary>Whether the partition is in the session's queue of partitions with data.</summary>
     public bool IsReady { get; set; }
 
-    /// <summary>Stands in the session's list of those whose high watermark or start moved.</summary>
+    /// <summary>Whether the partition is queued for a high watermark or log start update.</summary>
     public bool HasNews { get; set; }
 
-    /// <summary>Owed data, but the bound on moving replicas is reached: it waits for the session's timer.</summary>
+    /// <summary>Whether the reassignment throttle holds back the partition's data until the session's timer fires.</summary>
     public bool IsHeld { get; set; }
 
-    /// <summary>What the follower was told last of the leader's high watermark, promise and start.</summary>
+    /// <summary>The high watermark, promised start and log start last sent to the follower.</summary>
     public LeaderMarks Sent { get; set; } = LeaderMarks.None;
 
     void IReplicaWatcher.Appended() => session.Appended(this);

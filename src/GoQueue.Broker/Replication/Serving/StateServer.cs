@@ -5,7 +5,7 @@ using GoQueue.Replication.Wire;
 
 namespace GoQueue.Broker.Replication.Serving;
 
-/// <summary>Answers followers that need a snapshot of the fold, part by part; hands on those that need a sealed segment or a file of long-pending state.</summary>
+/// <summary>Serves state snapshots to followers in chunks, and dispatches requests for sealed segments and pending files.</summary>
 internal sealed class StateServer
 {
     private const int MaxPartBytes = 4 << 20;

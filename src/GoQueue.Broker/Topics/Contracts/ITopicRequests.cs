@@ -3,47 +3,49 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Topics;
 
-/// <summary>Topic administration. Reads come from the local image; changes are answered after the metadata log has committed and applied them here.</summary>
+/// <summary>Topic administration. Reads use the local image. Changes complete once they are committed and applied locally.</summary>
 public interface ITopicRequests
 {
     /// <summary>
-    /// Codes: InvalidTopicName, InvalidPartitionCount, InvalidConfiguration, InvalidReplicationFactor, TopicAlreadyExists, MetadataUnavailable, DiskFull.
-    /// Without a replication factor: min(3, nodes); without a minimum in sync: 2 with three replicas or more, else 1.
+    /// Creates a topic. The replication factor defaults to min(3, nodes). The minimum ISR defaults to 2 with three or more replicas,
+    /// otherwise 1. Errors: InvalidTopicName, InvalidPartitionCount, InvalidConfiguration, InvalidReplicationFactor, TopicAlreadyExists,
+    /// MetadataUnavailable, DiskFull.
     /// </summary>
     ValueTask<Result<TopicImage>> CreateAsync(CreateTopic request, CancellationToken cancellationToken);
 
-    /// <summary>Codes: InvalidTopicName, UnknownTopic.</summary>
+    /// <summary>Errors: InvalidTopicName, UnknownTopic.</summary>
     Result<TopicImage> Describe(string name);
 
     /// <summary>
-    /// As <see cref="Describe"/>, for somebody who has read a topic of that name. Codes: also LogTruncated when it is another topic by now, said only after the quorum was asked, and
-    /// MetadataUnavailable when that cannot be done.
+    /// Like <see cref="Describe"/>, but verifies the topic id. Also fails with LogTruncated if a quorum read confirms that the name now
+    /// refers to another topic, or with MetadataUnavailable if that read fails.
     /// </summary>
-    /// <param name="known">The topic that was read.</param>
+    /// <param name="known">The id of the topic that the caller read before.</param>
     ValueTask<Result<TopicImage>> DescribeAsync(string name, TopicId known, CancellationToken cancellationToken);
 
-    /// <summary>What a topic gets that is created now without any settings.</summary>
+    /// <summary>The current default settings for new topics.</summary>
     TopicSettings Defaults { get; }
 
     /// <summary>In ordinal name order.</summary>
     IReadOnlyList<TopicImage> List();
 
     /// <summary>
-    /// Codes: UnknownTopic, InvalidConfiguration, PreconditionFailed (only with a version), Overloaded (without one, when others keep changing the topic),
-    /// MetadataUnavailable.
+    /// Errors: UnknownTopic, InvalidConfiguration, PreconditionFailed (only with a version), Overloaded (without one, when others keep
+    /// changing the topic), MetadataUnavailable.
     /// </summary>
     ValueTask<Result<TopicImage>> AlterAsync(string name, TopicSettingsPatch patch, long? expectedVersion, CancellationToken cancellationToken);
 
     /// <summary>
-    /// Adds partitions by halving the widest key ranges. Keys of a moved half change their partition: see docs/internals/metadata-commands.md for what that
-    /// means for their order. Codes: UnknownTopic, InvalidPartitionCount (also when not more than there are), PreconditionFailed (only with a
-    /// version), Overloaded (without one, when others keep changing the topic), MetadataUnavailable.
+    /// Adds partitions by halving the widest key ranges. Keys of a moved half change their partition: see
+    /// docs/internals/metadata-commands.md for what that means for their order. Errors: UnknownTopic, InvalidPartitionCount (also when not
+    /// more than there are), PreconditionFailed (only with a version), Overloaded (without one, when others keep changing the topic),
+    /// MetadataUnavailable.
     /// </summary>
-    /// <param name="total">Partitions there are to be.</param>
+    /// <param name="total">The new total partition count.</param>
     ValueTask<Result<TopicImage>> AddPartitionsAsync(string name, int total, long? expectedVersion, CancellationToken cancellationToken);
 
     /// <summary>
-    /// Answers the topic as it was; it can be restored for a time. Codes: UnknownTopic, MetadataUnavailable.
+    /// Deletes a topic and returns its last state. It stays restorable for a limited time. Errors: UnknownTopic, MetadataUnavailable.
     /// </summary>
     ValueTask<Result<TopicImage>> DeleteAsync(string name, CancellationToken cancellationToken);
 }

@@ -2,8 +2,8 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Topics;
 
-/// <param name="Name">That the topic had.</param>
-/// <param name="Id">Which of those; null for the one that was deleted last.</param>
-/// <param name="NewName">That it is to have; null for the same.</param>
-/// <param name="IsDryRun">Answers the same and changes nothing.</param>
+/// <param name="Name">The name of the deleted topic.</param>
+/// <param name="Id">Selects among deleted topics with that name; null selects the most recent.</param>
+/// <param name="NewName">The name after the restore; null keeps the old one.</param>
+/// <param name="IsDryRun">Whether to return the result without restoring.</param>
 public sealed record RestoreTopic(string Name, TopicId? Id = null, string? NewName = null, bool IsDryRun = false);

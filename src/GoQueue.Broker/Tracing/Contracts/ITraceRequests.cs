@@ -2,19 +2,19 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Tracing;
 
-/// <summary>What was recorded of messages, on all nodes. Any thread.</summary>
+/// <summary>Queries message traces across all nodes. Thread-safe.</summary>
 public interface ITraceRequests
 {
-    /// <summary>The messages of one trace, oldest first. Empty when nothing was recorded, or is kept no longer.</summary>
+    /// <summary>Returns the messages of one trace, oldest first. Empty if the trace was not recorded or has expired.</summary>
     /// <param name="traceId">32 lower-case hexadecimal digits.</param>
     ValueTask<TraceAnswer> GetAsync(string traceId, Func<string, bool>? maySee, CancellationToken cancellationToken);
 
-    /// <summary>Newest first.</summary>
+    /// <summary>Searches for traced messages, newest first.</summary>
     ValueTask<TraceAnswer> SearchAsync(TraceSearch search, CancellationToken cancellationToken);
 
-    /// <summary>One for each group whose last recorded reset over the offset skipped it.</summary>
+    /// <summary>Returns, for each group, the latest recorded reset across the offset, if that reset skipped it.</summary>
     ValueTask<IReadOnlyList<SkippingReset>> FindSkipsAsync(TopicPartition partition, Offset offset, CancellationToken cancellationToken);
 
-    /// <summary>In order of node names.</summary>
+    /// <summary>Returns each node's tracing statistics, sorted by node name.</summary>
     ValueTask<IReadOnlyList<TraceFigures>> DescribeAsync(CancellationToken cancellationToken);
 }

@@ -1,18 +1,18 @@
 namespace GoQueue.Broker.Tracing;
 
-/// <summary>What the last recorded step made of a message.</summary>
+/// <summary>A message's status according to its latest trace event.</summary>
 public enum MessageStatus
 {
-    /// <summary>Stored, and delivered to no group that was recorded.</summary>
+    /// <summary>Stored, with no recorded delivery.</summary>
     Waiting,
 
-    /// <summary>Waits for its time.</summary>
+    /// <summary>Delayed until its delivery time.</summary>
     Scheduled,
 
     /// <summary>Leased.</summary>
     InWork,
 
-    /// <summary>Comes again after a failure.</summary>
+    /// <summary>Awaiting redelivery after a failure.</summary>
     Retrying,
 
     Acked,
@@ -21,6 +21,6 @@ public enum MessageStatus
 
     DeadLettered,
 
-    /// <summary>Given up, of a topic that keeps no dead letters.</summary>
+    /// <summary>Dropped because the topic has dead-lettering disabled.</summary>
     Discarded,
 }

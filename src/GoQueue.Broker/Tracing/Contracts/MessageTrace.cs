@@ -2,20 +2,20 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Tracing;
 
-/// <summary>The recorded life of one message, over all places that it had.</summary>
-/// <param name="TraceId">32 hexadecimal digits: of its producer's trace, or made from its first place.</param>
-/// <param name="Place">The first one.</param>
+/// <summary>The trace of one message, across all partitions and offsets at which it was stored.</summary>
+/// <param name="TraceId">32 hexadecimal digits: the producer's trace id, or an id derived from the message's first location.</param>
+/// <param name="Place">The message's first location.</param>
 /// <param name="Events">In order of time; never empty.</param>
 public sealed record MessageTrace(string TraceId, TracePlace Place, MessageStatus Status, IReadOnlyList<TraceEvent> Events)
 {
-    /// <summary>The header that its producer gave it; null without one, or with one that is to be ignored.</summary>
+    /// <summary>The producer's <c>traceparent</c> header; null if absent or invalid.</summary>
     public string? TraceParent { get; init; }
 
-    /// <summary>Null for none, and for one that is long or no text.</summary>
+    /// <summary>The key; null if it is absent, too long or not text.</summary>
     public string? Key { get; init; }
 
     public UnixMillis Started => Events[0].Time;
 
-    /// <summary>From the first recorded step to the last.</summary>
+    /// <summary>The time from the first trace event to the last.</summary>
     public TimeSpan Duration => TimeSpan.FromMilliseconds(Events[^1].Time.Value - Started.Value);
 }

@@ -2,6 +2,6 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Tracing;
 
-/// <summary>The reset that moved a group past a message which it had not done.</summary>
+/// <summary>An offset reset that moved a group past an unsettled message.</summary>
 /// <param name="By">A user, or an address; null when that is not known.</param>
 public sealed record SkippingReset(string Group, string? By, UnixMillis Time);

@@ -2,6 +2,6 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Tracing;
 
-/// <summary>What was found.</summary>
-/// <param name="Silent">Nodes that did not answer: what only they recorded is missing.</param>
+/// <summary>The result of a trace query.</summary>
+/// <param name="Silent">The nodes that did not respond. Their events are missing.</param>
 public sealed record TraceAnswer(IReadOnlyList<MessageTrace> Messages, IReadOnlyList<NodeId> Silent);

@@ -2,20 +2,20 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Tracing;
 
-/// <summary>Something that happened to a message.</summary>
-/// <param name="Node">That did it.</param>
-/// <param name="Place">Where the message stood: a delayed one, a dead letter and one that is sent again each get a place of their own.</param>
+/// <summary>One event in a message's trace.</summary>
+/// <param name="Node">The node that recorded the event.</param>
+/// <param name="Place">The message's location. Delayed delivery, dead-lettering and redrive each create a new one.</param>
 public sealed record TraceEvent(UnixMillis Time, TraceStep Step, string Node, TracePlace Place)
 {
     public string? Group { get; init; }
 
     public string? Consumer { get; init; }
 
-    /// <summary>Counted by delivery to the group, from 1; 0 when it is no delivery.</summary>
+    /// <summary>The delivery attempt in the group, starting at 1; 0 for events unrelated to a delivery.</summary>
     public int Attempt { get; init; }
 
     public string? Reason { get; init; }
 
-    /// <summary>When the lease ends, the message is due or comes again; none for other steps.</summary>
+    /// <summary>The lease expiry, due time or redelivery time; None for other events.</summary>
     public UnixMillis Until { get; init; } = UnixMillis.None;
 }

@@ -2,23 +2,23 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Tracing;
 
-/// <summary>What one node has recorded.</summary>
-/// <param name="Node">Its name.</param>
-/// <param name="IsKnown">False when it did not answer; the rest is empty then.</param>
+/// <summary>One node's tracing statistics.</summary>
+/// <param name="Node">The node's name.</param>
+/// <param name="IsKnown">False if the node did not respond; the other values are then empty.</param>
 public sealed record TraceFigures(NodeId Node, bool IsKnown)
 {
-    /// <summary>In its files.</summary>
+    /// <summary>The size of the trace files.</summary>
     public long Bytes { get; init; }
 
-    /// <summary>Most that its files may take.</summary>
+    /// <summary>The size limit of the trace files.</summary>
     public long MaxBytes { get; init; }
 
-    /// <summary>Steps written since the node began.</summary>
+    /// <summary>Events written since the node started.</summary>
     public long Recorded { get; init; }
 
-    /// <summary>Steps that were not written because too much waited or the disk refused, since the node began.</summary>
+    /// <summary>Events dropped since the node started, because the buffer was full or a write failed.</summary>
     public long Dropped { get; init; }
 
-    /// <summary>The oldest step that is kept; none without one.</summary>
+    /// <summary>The time of the oldest retained event, or None.</summary>
     public UnixMillis Oldest { get; init; } = UnixMillis.None;
 }

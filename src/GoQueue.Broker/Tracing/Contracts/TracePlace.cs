@@ -2,5 +2,5 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Tracing;
 
-/// <summary>Where a message stands, as people name it.</summary>
+/// <summary>A message's location: topic name, partition and offset.</summary>
 public readonly record struct TracePlace(string Topic, PartitionIndex Partition, Offset Offset);

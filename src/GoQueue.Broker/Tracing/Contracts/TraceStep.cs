@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace GoQueue.Broker.Tracing;
 
-/// <summary>What may happen to a message. The names are in the files of traces and in answers; docs/tracing.md explains them.</summary>
+/// <summary>The kinds of trace events. The names appear in trace files and API responses; see docs/tracing.md.</summary>
 [JsonConverter(typeof(TraceStepNames))]
 public enum TraceStep
 {
@@ -22,19 +22,22 @@ public enum TraceStep
     Extended,
     DeadLettered,
 
-    /// <summary>Given up, of a topic that keeps no dead letters.</summary>
+    /// <summary>Dropped because the topic has dead-lettering disabled.</summary>
     Discarded,
     Redriven,
 
-    /// <summary>It outlived its time before a consumer got it.</summary>
+    /// <summary>The TTL expired before a consumer received the message.</summary>
     Expired,
 
-    /// <summary>A reset moved a group past offsets. Like the next one it is no part of the life of a message: the offsets may hold none.</summary>
+    /// <summary>
+    /// A reset moved a group forward over an offset range. Reset events are not part of a message's trace, since the range may hold no
+    /// messages.
+    /// </summary>
     Skipped,
 
-    /// <summary>A reset moved a group back before offsets.</summary>
+    /// <summary>A reset moved a group back over an offset range.</summary>
     Rewound,
 }
 
-/// <summary>The steps as files and answers name them: <c>timed-out</c>.</summary>
+/// <summary>Serializes event kinds in kebab case, such as <c>timed-out</c>.</summary>
 internal sealed class TraceStepNames() : JsonStringEnumConverter<TraceStep>(JsonNamingPolicy.KebabCaseLower, allowIntegerValues: false);

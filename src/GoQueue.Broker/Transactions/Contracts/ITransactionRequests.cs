@@ -4,33 +4,46 @@ using GoQueue.Metadata.Transactions;
 
 namespace GoQueue.Broker.Transactions;
 
-/// <summary>Transactions over any partitions. Any node answers; every decision stands in the metadata log.</summary>
+/// <summary>Transactions across partitions. Any node serves requests; every decision is stored in the metadata log.</summary>
 public interface ITransactionRequests
 {
     /// <summary>
-    /// Takes the transactional id: its open transaction is aborted, and whoever had it before is fenced. Codes: InvalidArgument, ConcurrentTransactions (the one before cannot be ended
-    /// everywhere now), and those of the metadata log.
+    /// Acquires the transactional id, aborting its open transaction and fencing its previous owner. Errors: InvalidArgument,
+    /// ConcurrentTransactions (the previous transaction cannot complete yet), and those of the metadata log.
     /// </summary>
     ValueTask<Result<TransactionImage>> BeginAsync(BeginRequest request, CancellationToken cancellationToken);
 
     /// <summary>
-    /// Commits or aborts. Decided for good when it is answered, and shown by every partition that could be reached meanwhile. Repeating it is answered like the first time. The answer is the
-    /// producer's identity in its next transaction. Codes: TransactionEnded (the other way, or by a time-out), InvalidProducerEpoch (fenced), UnknownTransaction, OutcomeUnknown.
+    /// Commits or aborts, and returns the producer's identity for its next transaction. On success the outcome is final and visible in
+    /// every reachable partition. Idempotent. Errors: TransactionEnded (opposite outcome or timeout), InvalidProducerEpoch (fenced),
+    /// UnknownTransaction, OutcomeUnknown.
     /// </summary>
     ValueTask<Result<ProducerIdentity>> EndAsync(TransactionReference transaction, bool isCommit, CancellationToken cancellationToken);
 
-    /// <summary>The transaction will write to the partitions. The first write says so by itself; known before, it costs one decision for all of them. None when done. Codes: those of an end.</summary>
+    /// <summary>
+    /// Adds partitions to the transaction with one metadata commit. Optional, since the first write to a partition also registers it.
+    /// Returns None on success. Errors: those of <c>EndAsync</c>.
+    /// </summary>
     ValueTask<Error> RegisterAsync(TransactionReference transaction, IReadOnlyList<TopicPartition> partitions, CancellationToken cancellationToken);
 
-    /// <summary>Whether the three values belong together and may be used, as far as this node knows. The partitions decide. Codes: those of an end.</summary>
+    /// <summary>
+    /// Checks that the transactional id, producer id and epoch match and are usable. Advisory: the partitions make the final check. Errors:
+    /// those of <c>EndAsync</c>.
+    /// </summary>
     ValueTask<Error> CheckAsync(TransactionReference transaction, CancellationToken cancellationToken);
 
-    /// <summary>The producer lives. Once heard of, its open transaction is aborted when it falls silent. Null for one without transactional id. Codes: UnknownProducer, those of an end.</summary>
+    /// <summary>
+    /// Records a producer heartbeat. After the first one, the open transaction is aborted if heartbeats stop. Returns null for a producer
+    /// without a transactional id. Errors: UnknownProducer, and those of <c>EndAsync</c>.
+    /// </summary>
     ValueTask<Result<TransactionImage?>> HeartbeatAsync(ProducerIdentity producer, CancellationToken cancellationToken);
 
-    /// <summary>Aborts what is open under this id, for an operator; its client is told with the next call. Codes: UnknownTransaction, TransactionEnded (nothing is open).</summary>
+    /// <summary>
+    /// Aborts the id's open transaction for an operator. The client's next call fails. Errors: UnknownTransaction, TransactionEnded (none
+    /// is open).
+    /// </summary>
     ValueTask<Result<TransactionImage>> CancelAsync(string transactionalId, CancellationToken cancellationToken);
 
-    /// <summary>Everything decided before the call. Codes: MetadataUnavailable.</summary>
+    /// <summary>Returns all transactions, including every change committed before the call. Errors: MetadataUnavailable.</summary>
     ValueTask<Result<TransactionRegistry>> ListAsync(CancellationToken cancellationToken);
 }

@@ -5,13 +5,14 @@ using GoQueue.Metadata.Transactions;
 namespace GoQueue.Broker.Transactions;
 
 /// <summary>
-/// The transactions of clients that keep their identity from one to the next, as Kafka's do before version 4 (ADR 0043), at one connection. Such a client does not say which transaction it means, so a
-/// late copy of a request could hit the next one. Therefore a transaction belongs to the connection that opened it: on any other, requests for it are refused with UnknownProducer, which tells the client
-/// to abort and to exchange its identity. One request at a time.
+/// Tracks, per connection, the transactions of clients that keep one producer id and epoch across transactions, as Kafka clients before
+/// version 4 do (ADR 0043). Their requests do not identify the transaction, so a delayed retry could affect the next one. A transaction is
+/// therefore bound to the connection that opened it. Other connections get UnknownProducer, which makes the client abort and reinitialize.
+/// Requests must be sequential.
 /// </summary>
 public sealed class KeptTransactions(ITransactionRequests transactions)
 {
-    /// <summary>Transactional ids at one connection.</summary>
+    /// <summary>Maximum transactional ids per connection.</summary>
     private const int MaxClients = 1000;
 
     private readonly Dictionary<string, Client> clients = new(StringComparer.Ordinal);
@@ -30,7 +31,10 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
         return identity;
     }
 
-    /// <summary>The client is about to write to the partitions, or to move positions; opens the transaction if need be. Codes: UnknownProducer (abort, and exchange the identity), InvalidProducerEpoch (fenced), ConcurrentTransactions.</summary>
+    /// <summary>
+    /// Registers upcoming writes or offset commits, opening the transaction if needed. Errors: UnknownProducer (abort and reinitialize),
+    /// InvalidProducerEpoch (fenced), ConcurrentTransactions.
+    /// </summary>
     public async ValueTask<Error> RegisterAsync(string transactionalId, ProducerIdentity identity, IReadOnlyList<TopicPartition> partitions, CancellationToken cancellationToken)
     {
         if (!(await FindAsync(transactionalId, identity, cancellationToken)).TryGet(out Client client, out Error refused))
@@ -53,7 +57,7 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
         return Told(transactionalId, error);
     }
 
-    /// <summary>Commits or aborts. Codes: as of a registration, and OutcomeUnknown.</summary>
+    /// <summary>Commits or aborts. Errors: those of <c>RegisterAsync</c>, and OutcomeUnknown.</summary>
     public async ValueTask<Error> EndAsync(string transactionalId, ProducerIdentity identity, bool isCommit, CancellationToken cancellationToken)
     {
         if (!clients.TryGetValue(transactionalId, out Client client) || client.Identity != identity || !client.IsOpen)
@@ -71,9 +75,10 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
     }
 
     /// <summary>
-    /// The open transaction that a client means at a leader; with a partition only when that was registered: nothing that comes late opens one. Codes: TransactionEnded, and those of the metadata log.
+    /// Resolves a client's identity to its open transaction. A given partition must already be registered, so that a delayed write cannot
+    /// open a transaction. Errors: TransactionEnded, and those of the metadata log.
     /// </summary>
-    /// <param name="here">What this node knows; others are asked before a refusal.</param>
+    /// <param name="here">The local registry. A quorum read precedes any rejection.</param>
     public static async ValueTask<Result<ProducerIdentity>> FindOpenAsync(
         ITransactionRequests transactions, TransactionRegistry here, TransactionReference client, TopicPartition? partition,
         CancellationToken cancellationToken)
@@ -88,7 +93,7 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
             : new Error(ErrorCode.TransactionEnded, $"producer {client.Producer.Id} has no open transaction that allows this");
     }
 
-    /// <summary>The same, when it is known here.</summary>
+    /// <summary>Resolves the open transaction from the given registry only, or returns null.</summary>
     public static ProducerIdentity? FindOpen(TransactionRegistry here, TransactionReference client, TopicPartition? partition) =>
         here.TryGet(client.Producer.Id, out TransactionImage? known)
             && known.Name == client.TransactionalId // the caller was authorized for this name, not for the producer id
@@ -99,8 +104,8 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
             : null;
 
     /// <summary>
-    /// Nothing is open at this connection: the client got no answer the first time, or this is late. What is open elsewhere is aborted before the client is told to do so: a copy of this request that is still
-    /// under way there must not commit it behind its back.
+    /// Handles a retried or delayed end request when no transaction is open on this connection. Aborts one that is open on another
+    /// connection before telling the client to abort, so that an in-flight copy of the request cannot still commit it.
     /// </summary>
     private async ValueTask<Error> RepeatEndAsync(string transactionalId, ProducerIdentity identity, bool isCommit, CancellationToken cancellationToken)
     {
@@ -121,7 +126,8 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
         }
 
         return known.EndedAs != TransactionEnd.Committed ? MustExchange(transactionalId)
-            : (await transactions.EndAsync(new TransactionReference(transactionalId, IdentityOf(known.Ended)), isCommit, cancellationToken)).Error; // waits until it is seen everywhere, like the first one
+            // waits for the markers, as the original request did
+            : (await transactions.EndAsync(new TransactionReference(transactionalId, IdentityOf(known.Ended)), isCommit, cancellationToken)).Error;
     }
 
     private async ValueTask<Result<Client>> FindAsync(string transactionalId, ProducerIdentity identity, CancellationToken cancellationToken)
@@ -136,7 +142,7 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
             : new Client(identity, IdentityOf(known.Current), IsOpen: false);
     }
 
-    /// <summary>Of a client that this connection does not know.</summary>
+    /// <summary>Looks up a client that is unknown on this connection.</summary>
     private async ValueTask<Result<TransactionImage>> LookUpAsync(string transactionalId, ProducerIdentity identity, CancellationToken cancellationToken)
     {
         if (!(await transactions.ListAsync(cancellationToken)).TryGet(out TransactionRegistry? all, out Error unsure))
@@ -168,7 +174,7 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
     {
         if (clients.Count >= MaxClients && !clients.ContainsKey(transactionalId))
         {
-            clients.Clear(); // they exchange their identities
+            clients.Clear(); // evicted clients must reinitialize
         }
 
         clients[transactionalId] = client;
@@ -181,7 +187,7 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
 
     private static ProducerIdentity IdentityOf(TransactionId id) => new(id.Producer, id.Epoch);
 
-    /// <param name="Identity">That the client keeps.</param>
-    /// <param name="Transaction">The open one, or the next.</param>
+    /// <param name="Identity">The identity that the client keeps across transactions.</param>
+    /// <param name="Transaction">The identity of the open or next transaction.</param>
     private readonly record struct Client(ProducerIdentity Identity, ProducerIdentity Transaction, bool IsOpen);
 }

@@ -2,15 +2,19 @@ using GoQueue.Broker.Operations;
 
 namespace GoQueue.Broker.Transactions;
 
-/// <summary>A transaction as its client names it: the three values that its begin was answered with.</summary>
+/// <summary>Identifies a transaction by the transactional id, producer id and epoch that begin returned.</summary>
 public readonly record struct TransactionReference(string TransactionalId, ProducerIdentity Producer)
 {
-    /// <summary>With an end: the client begins its next transaction at once and writes to the same partitions, which need not ask then.</summary>
+    /// <summary>
+    /// On end: the client immediately starts another transaction on the same partitions, which then need no registration.
+    /// </summary>
     public bool GoesOn { get; init; }
 
-    /// <summary>With an end: the client names its next transaction by the identity that it has (<see cref="KeptTransactions"/>).</summary>
+    /// <summary>On end: the client keeps its identity for the next transaction (<see cref="KeptTransactions"/>).</summary>
     public bool KeepsIdentity { get; init; }
 
-    /// <summary>With a registration: the transaction is opened by it, with or without partitions, and refused with PreconditionFailed when it is open.</summary>
+    /// <summary>
+    /// On registration: opens the transaction, with or without partitions. Fails with PreconditionFailed if it is already open.
+    /// </summary>
     public bool Opens { get; init; }
 }

@@ -5,14 +5,19 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Broker.Transactions.Operations;
 
-/// <summary>Tells a partition's leader how a transaction ended; an operation has one or many. May be repeated: the answer says that all markers are committed.</summary>
-/// <param name="Producer">With the epoch above that of the transaction.</param>
-/// <param name="KeepsSequence">The client's sequences go on in its next transaction.</param>
+/// <summary>
+/// A request to write a transaction's commit or abort marker. One operation can carry many. It is idempotent and succeeds once all markers
+/// are committed.
+/// </summary>
+/// <param name="Producer">The producer, with the epoch after the transaction's.</param>
+/// <param name="KeepsSequence">Whether the client's sequence numbers continue in its next transaction.</param>
 internal readonly record struct EndOrder(ProducerIdentity Producer, bool IsCommit, bool KeepsSequence = false)
 {
     private const int Size = 8 + 2 + 1 + 1;
 
-    /// <summary>Readers wait for the marker, so an answer that was lost must not be waited for long. A leader that is only slow answers a repeat too.</summary>
+    /// <summary>
+    /// Short, because consumers are blocked until the marker is written. A leader that is merely slow also responds to the retry.
+    /// </summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
     public PartitionOperation ToOperation() => ToOperation([this]);

@@ -4,7 +4,7 @@ namespace GoQueue.Broker.Transactions.Operations;
 
 internal static class Enlisting
 {
-    /// <summary>The operation as part of the transaction; as it is without one.</summary>
+    /// <summary>Wraps the operation in the transaction, or returns it unchanged if there is none.</summary>
     public static PartitionOperation In(this PartitionOperation operation, ProducerIdentity? transaction) =>
         transaction is { } one ? new Enlistment(one, operation).ToOperation() : operation;
 }

@@ -5,7 +5,7 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Broker.Transactions.Operations;
 
-/// <summary>An operation that takes effect when the transaction is committed. The answer is that of the operation.</summary>
+/// <summary>An operation that takes effect when the transaction commits. Its response is that of the wrapped operation.</summary>
 internal readonly record struct Enlistment(ProducerIdentity Transaction, PartitionOperation Operation)
 {
     public PartitionOperation ToOperation()

@@ -1,9 +1,9 @@
 namespace GoQueue.Client.Transport.Http2;
 
-/// <summary>Shows the small messages of a response in place, as they come.</summary>
-/// <param name="maxMessageBytes">A larger one breaks the call.</param>
-/// <param name="take">Looks at a message; on the receiving loop, so it is quick.</param>
-/// <param name="idle">Told once after the messages that came together.</param>
+/// <summary>Passes small response messages to a callback in place, as they arrive.</summary>
+/// <param name="maxMessageBytes">The size limit of a message; a larger one fails the call.</param>
+/// <param name="take">Processes a message. Runs on the receive loop and must return quickly.</param>
+/// <param name="idle">Invoked once after each burst of messages.</param>
 internal sealed class AnswerBody(int maxMessageBytes, Action<ReadOnlyMemory<byte>> take, Action idle) : IResponseBody
 {
     private const int BufferBytes = 4 << 10;
@@ -17,7 +17,7 @@ internal sealed class AnswerBody(int maxMessageBytes, Action<ReadOnlyMemory<byte
     /// <summary>Completes when the server has ended the response, or fails.</summary>
     public Task Ended => ended.Task;
 
-    /// <summary>Begins a call whose answers come here. Null when the connection takes none.</summary>
+    /// <summary>Starts a call that delivers its responses here. Returns null if the connection accepts no more calls.</summary>
     public Http2Call? BeginOn(Http2Connection connection, ReadOnlySpan<byte> head)
     {
         call = new Http2Call(connection, this);
@@ -59,11 +59,11 @@ internal sealed class AnswerBody(int maxMessageBytes, Action<ReadOnlyMemory<byte
         }
         else if (ended.TrySetException(failure ?? MessageStream.Cut(null)))
         {
-            _ = ended.Task.Exception; // seen, whoever looks
+            _ = ended.Task.Exception; // marks the exception as observed
         }
     }
 
-    /// <summary>Whether a whole message stands there; makes room for it if not.</summary>
+    /// <summary>Returns whether a complete message is buffered at this position, and grows the buffer if needed.</summary>
     private bool TryFind(int start, out int length)
     {
         length = 0;

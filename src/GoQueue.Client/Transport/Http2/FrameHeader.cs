@@ -11,7 +11,7 @@ internal readonly record struct FrameHeader(int Length, FrameType Type, FrameFla
 {
     public const int Size = 9;
 
-    /// <summary>Of settings and pings, the flag that ends a call on others.</summary>
+    /// <summary>The ACK flag of SETTINGS and PING frames, which is the same bit as END_STREAM.</summary>
     public const FrameFlags Ack = FrameFlags.EndOfCall;
 
     public static FrameHeader Read(ReadOnlySpan<byte> from) => new(
@@ -49,7 +49,7 @@ internal enum FrameFlags : byte
 {
     None = 0,
 
-    /// <summary>Of data and headers: nothing follows from this side.</summary>
+    /// <summary>END_STREAM, on DATA and HEADERS frames.</summary>
     EndOfCall = 1,
     EndOfHeaders = 4,
     Padded = 8,

@@ -5,33 +5,35 @@ using System.Runtime.InteropServices;
 namespace GoQueue.Client.Transport.Http2;
 
 /// <summary>
-/// What goes out on one connection. Small frames are noted by anybody and never waited for; data is sent by whoever has it, many frames in one call of the
-/// system and straight from its place. Any thread; frames leave whole, small ones first and in their order.
+/// Writes the frames of one connection. Control frames are queued without waiting. Callers send data directly from their buffers, with many
+/// frames per system call. Frames are never interleaved, and queued control frames go first, in order. Thread-safe.
 /// </summary>
-/// <param name="stream">Writes go here when there is no socket to take them in pieces.</param>
+/// <param name="stream">The stream to write to when a vectored socket write is not possible.</param>
 /// <param name="socket">The connection itself when it is not encrypted; else null.</param>
 internal sealed class FrameOutput(Stream stream, Socket? socket)
 {
-    /// <summary>Small frames that may wait. They answer the server's own, so only a server that asks on and on and reads nothing gets there.</summary>
+    /// <summary>
+    /// The size limit of queued control frames. Only a server that keeps requesting replies without reading them reaches it.
+    /// </summary>
     private const int MaxNotedBytes = 256 << 10;
 
-    /// <summary>An encrypted connection takes frames in pieces of this size, in one array.</summary>
+    /// <summary>The size of the staging buffer for TLS writes.</summary>
     private const int StagingBytes = 128 << 10;
 
     private readonly SemaphoreSlim turn = new(1, 1);
     private readonly Lock gate = new();
-    private readonly List<ArraySegment<byte>> pieces = []; // of the turn, like the arrays below
-    private readonly Dictionary<int, int> windows = []; // by call: where in what is noted the number of its window update stands
+    private readonly List<ArraySegment<byte>> pieces = []; // guarded by the write semaphore, like the arrays below
+    private readonly Dictionary<int, int> windows = []; // by stream: position of its queued WINDOW_UPDATE increment
     private byte[] noted = new byte[256];
     private byte[] leaving = new byte[256];
     private byte[] heads = [];
     private byte[] staging = [];
     private int notedBytes;
-    private volatile Exception? broken; // a frame may have left in part, so nothing can follow
+    private volatile Exception? broken; // a frame may be partly written, so no more can follow
 
     private bool HasNoted => Volatile.Read(ref notedBytes) > 0;
 
-    /// <summary>Puts whole frames behind those noted before; <see cref="Flush"/> sends them.</summary>
+    /// <summary>Queues complete frames; <see cref="Flush"/> sends them.</summary>
     public void Note(ReadOnlySpan<byte> frames)
     {
         lock (gate)
@@ -52,9 +54,9 @@ internal sealed class FrameOutput(Stream stream, Socket? socket)
         }
     }
 
-    /// <summary>Notes that the server may send so many bytes more. Adds to an update that still waits, so their number does not grow with the frames that come.</summary>
-    /// <param name="call">Its number; 0 for the connection.</param>
-    /// <param name="bytes">What came and is given back.</param>
+    /// <summary>Queues a WINDOW_UPDATE, or adds to one that is already queued, which bounds their number.</summary>
+    /// <param name="call">The stream ID; 0 for the connection.</param>
+    /// <param name="bytes">The window increment.</param>
     public void NoteWindow(int call, int bytes)
     {
         lock (gate)
@@ -71,7 +73,7 @@ internal sealed class FrameOutput(Stream stream, Socket? socket)
         }
     }
 
-    /// <summary>Sends what is noted, or leaves it to whoever is sending.</summary>
+    /// <summary>Sends the queued frames, or leaves them to the active writer.</summary>
     public void Flush()
     {
         if (HasNoted && turn.Wait(0))
@@ -80,11 +82,11 @@ internal sealed class FrameOutput(Stream stream, Socket? socket)
         }
     }
 
-    /// <summary>Sends data of one call in frames, behind what is noted.</summary>
-    /// <param name="call">Its number.</param>
-    /// <param name="data">In an array; stays untouched until this is over.</param>
-    /// <param name="maxFrameBytes">What the server takes.</param>
-    /// <param name="isLast">The request ends with it.</param>
+    /// <summary>Sends one stream's data after the queued frames.</summary>
+    /// <param name="call">The stream ID.</param>
+    /// <param name="data">Array-backed data, which must not be modified until the send completes.</param>
+    /// <param name="maxFrameBytes">The server's maximum frame size.</param>
+    /// <param name="isLast">Whether to set END_STREAM.</param>
     public async ValueTask SendAsync(int call, ReadOnlyMemory<byte> data, int maxFrameBytes, bool isLast)
     {
         await turn.WaitAsync().ConfigureAwait(false);
@@ -114,10 +116,10 @@ internal sealed class FrameOutput(Stream stream, Socket? socket)
             turn.Release();
         }
 
-        Flush(); // what was noted meanwhile and left to this
+        Flush(); // frames queued during this write
     }
 
-    /// <summary>Never throws: whoever receives on a broken connection hears of it.</summary>
+    /// <summary>Sends the queued frames. Never throws; the receive loop detects a broken connection.</summary>
     private async Task SendNotedAsync()
     {
         bool goesOn = true;
@@ -134,7 +136,8 @@ internal sealed class FrameOutput(Stream stream, Socket? socket)
             }
 
             turn.Release();
-            goesOn = broken is null && HasNoted && turn.Wait(0); // after the turn is given back: whoever noted something before that saw it taken
+            // Recheck after releasing: a thread that queued frames earlier found the semaphore taken.
+            goesOn = broken is null && HasNoted && turn.Wait(0);
         }
     }
 
@@ -203,7 +206,7 @@ internal sealed class FrameOutput(Stream stream, Socket? socket)
 
     private static FrameHeader HeadOf(int call, int bytes, bool isLast) => new(bytes, FrameType.Data, isLast ? FrameFlags.EndOfCall : FrameFlags.None, call);
 
-    /// <summary>In its turn: what is noted, for whoever sends it before the turn ends.</summary>
+    /// <summary>Dequeues the queued frames. The caller holds the write semaphore and must send them before releasing it.</summary>
     private ReadOnlyMemory<byte> TakeNoted()
     {
         lock (gate)

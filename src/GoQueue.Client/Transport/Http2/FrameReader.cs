@@ -1,8 +1,8 @@
 namespace GoQueue.Client.Transport.Http2;
 
 /// <summary>
-/// Takes a connection's bytes apart, however they are cut. It says where the next ones are to be received: a large data frame goes straight to whoever
-/// takes its bytes, everything else through a small buffer. Does no input or output itself. One caller at a time.
+/// An incremental HTTP/2 frame parser that performs no I/O. It supplies the next receive buffer: large DATA frames go directly to their
+/// destination, and everything else through a small buffer. Not thread-safe.
 /// </summary>
 internal sealed class FrameReader(IFrameHandler handler)
 {
@@ -14,10 +14,12 @@ internal sealed class FrameReader(IFrameHandler handler)
 
     private const int BufferBytes = 16 << 10;
 
-    /// <summary>From this size on a piece is received where it belongs instead of copied there.</summary>
+    /// <summary>The minimum size for receiving directly into the destination buffer.</summary>
     private const int DirectBytes = 2 << 10;
 
-    /// <summary>After a large data frame there is usually another: only its head is read here, or its content would have to be copied.</summary>
+    /// <summary>
+    /// The read size after a large DATA frame. Another usually follows, and reading little more than its header avoids copying its payload.
+    /// </summary>
     private const int HeadBytes = 64;
 
     private byte[] buffer = new byte[BufferBytes];
@@ -52,8 +54,8 @@ internal sealed class FrameReader(IFrameHandler handler)
         return isBulk && !isInFrame ? buffer.AsMemory(end, Math.Min(HeadBytes, buffer.Length - end)) : buffer.AsMemory(end);
     }
 
-    /// <summary>So many bytes came.</summary>
-    /// <exception cref="Http2Violation">They are not HTTP/2.</exception>
+    /// <summary>Parses newly received bytes.</summary>
+    /// <exception cref="Http2Violation">The bytes are not valid HTTP/2.</exception>
     public void Advance(int count)
     {
         if (isDirect)
@@ -69,11 +71,11 @@ internal sealed class FrameReader(IFrameHandler handler)
 
         while (isInFrame ? TryFinishFrame() : TryBeginFrame())
         {
-            // goes on as long as there is something to be done
+            // Parse until more input is needed.
         }
     }
 
-    /// <summary>Nothing more comes, and nothing is being received.</summary>
+    /// <summary>Ends the input. No receive may be in progress.</summary>
     public void End(Exception because)
     {
         body?.End(because);
@@ -190,7 +192,7 @@ internal sealed class FrameReader(IFrameHandler handler)
         return dataLeft >= 0 ? true : throw new Http2Violation(Http2Error.Protocol, $"a frame of {frame.Length} bytes has {padLeft} bytes of padding");
     }
 
-    /// <summary>At least one byte, and in the end as many as the frame needs that has begun.</summary>
+    /// <summary>Ensures buffer space for at least one more byte and for the current control frame or frame header.</summary>
     private void MakeRoom()
     {
         if (start == end)

@@ -4,7 +4,8 @@ using System.Net.Sockets;
 namespace GoQueue.Client.Transport.Http2;
 
 /// <summary>
-/// The connection below TLS, which writes records of 16 KiB one by one. Here they leave together when it is flushed: each call of the system also wakes the server. One writer at a time.
+/// Buffers the 16 KiB records that TLS writes individually, and sends them together on flush, because each system call also wakes the
+/// server. One writer at a time.
 /// </summary>
 /// <param name="socket">This object owns it.</param>
 internal sealed class GatheringStream(Socket socket) : NetworkStream(socket, ownsSocket: true)

@@ -2,15 +2,13 @@ using System.Text;
 
 namespace GoQueue.Client.Transport.Http2;
 
-/// <summary>
-/// Reads compressed headers (HPACK, RFC 7541) from a server that was told to remember none: its table of earlier headers has no size, so each block stands alone.
-/// </summary>
+/// <summary>Decodes HPACK headers (RFC 7541). The client advertises a dynamic table size of zero, so each block is independent.</summary>
 internal ref struct HeaderBlock(ReadOnlySpan<byte> block)
 {
     private ReadOnlySpan<byte> rest = block;
 
     /// <summary>All headers, in order.</summary>
-    /// <exception cref="Http2Violation">The block is malformed, or refers to an earlier header.</exception>
+    /// <exception cref="Http2Violation">The block is malformed or refers to the dynamic table.</exception>
     public static List<(string Name, string Value)> Read(ReadOnlySpan<byte> block)
     {
         List<(string Name, string Value)> headers = [];
@@ -29,7 +27,7 @@ internal ref struct HeaderBlock(ReadOnlySpan<byte> block)
             }
             else
             {
-                int name = reader.Number((first & 0xc0) == 0x40 ? 6 : 4); // to be remembered or not: nothing is
+                int name = reader.Number((first & 0xc0) == 0x40 ? 6 : 4); // with or without indexing; there is no dynamic table
                 headers.Add((name == 0 ? reader.Text() : Known(name).Name, reader.Text()));
             }
         }

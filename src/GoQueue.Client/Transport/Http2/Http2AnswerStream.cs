@@ -2,7 +2,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Client.Transport.Http2;
 
-/// <summary>The answers of a call on a shared connection.</summary>
+/// <summary>The response stream of a call on a shared connection.</summary>
 internal sealed class Http2AnswerStream : IAnswerStream
 {
     private readonly Http2Call call;

@@ -3,9 +3,9 @@ using GoQueue.Threading;
 
 namespace GoQueue.Client.Transport.Http2;
 
-/// <summary>One call on a connection: its request goes out by <see cref="SendAsync"/>, its answer comes as headers, a body and trailers.</summary>
-/// <param name="connection">Carries it.</param>
-/// <param name="body">Takes what comes.</param>
+/// <summary>One HTTP/2 stream. <see cref="SendAsync"/> sends the request, and the response arrives as headers, body and trailers.</summary>
+/// <param name="connection">The stream's connection.</param>
+/// <param name="body">Receives the response body.</param>
 internal sealed class Http2Call(Http2Connection connection, IResponseBody body)
 {
     private readonly TaskCompletionSource<HttpResponseMessage> opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -13,7 +13,7 @@ internal sealed class Http2Call(Http2Connection connection, IResponseBody body)
     private HttpResponseMessage? response;
     private volatile Exception? ending;
 
-    /// <summary>Its number on the connection, from 1; 0 before it was begun.</summary>
+    /// <summary>The stream ID; 0 until the call has started.</summary>
     public int Id { get; set; }
 
     public IResponseBody Body => body;
@@ -21,10 +21,10 @@ internal sealed class Http2Call(Http2Connection connection, IResponseBody body)
     /// <summary>The response with its headers, as soon as they are there, and its trailers once the body has ended.</summary>
     public Task<HttpResponseMessage> Opened => opened.Task;
 
-    /// <summary>Bytes that the server takes of this call; the connection's lock guards it.</summary>
+    /// <summary>The stream's send window in bytes. Guarded by the connection's lock.</summary>
     public long SendWindow { get; set; }
 
-    /// <summary>Sends a part of the request: one caller at a time, in one piece as far as the server has room.</summary>
+    /// <summary>Sends request data, split only as flow control requires. One caller at a time.</summary>
     /// <exception cref="IOException">The call is over.</exception>
     public async ValueTask SendAsync(ReadOnlyMemory<byte> data, bool isLast)
     {
@@ -48,20 +48,20 @@ internal sealed class Http2Call(Http2Connection connection, IResponseBody body)
         while (!data.IsEmpty);
     }
 
-    /// <summary>Gives the call up. The server is told, unless it has ended it already.</summary>
+    /// <summary>Cancels the call and sends RST_STREAM, unless the server has already ended the stream.</summary>
     public void Cancel(Exception because)
     {
         connection.Forget(this);
         Stop(because);
     }
 
-    /// <summary>The server may send so many bytes more.</summary>
+    /// <summary>Grants the server more flow-control credit.</summary>
     public void GiveWindow(int bytes) => connection.GiveWindow(this, bytes);
 
-    /// <summary>There may be room to send again.</summary>
+    /// <summary>Wakes a sender that is waiting for flow-control credit.</summary>
     public void WindowGrew() => windowGrew.Set();
 
-    /// <summary>Headers or trailers came. The receiving loop alone.</summary>
+    /// <summary>Handles headers or trailers. Called only by the receive loop.</summary>
     public void TakeHeaders(List<(string Name, string Value)> headers, bool isEnd)
     {
         if (response is not null)
@@ -86,7 +86,7 @@ internal sealed class Http2Call(Http2Connection connection, IResponseBody body)
 
         if (status < 200)
         {
-            return; // the real ones follow
+            return; // informational response; the final headers follow
         }
 
         HttpResponseMessage came = new((HttpStatusCode)status) { Content = new ByteArrayContent([]) };
@@ -99,7 +99,7 @@ internal sealed class Http2Call(Http2Connection connection, IResponseBody body)
         opened.TrySetResult(came);
     }
 
-    /// <summary>Nothing more comes. The receiving loop alone.</summary>
+    /// <summary>Ends the call. Called only by the receive loop.</summary>
     /// <param name="failure">Null when the server ended the call.</param>
     public void End(Exception? failure)
     {
@@ -112,7 +112,7 @@ internal sealed class Http2Call(Http2Connection connection, IResponseBody body)
         ending ??= because;
         if (opened.TrySetException(because))
         {
-            _ = opened.Task.Exception; // seen, whoever looks
+            _ = opened.Task.Exception; // marks the exception as observed
         }
 
         windowGrew.Set();

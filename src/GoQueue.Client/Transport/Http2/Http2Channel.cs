@@ -1,7 +1,8 @@
 namespace GoQueue.Client.Transport.Http2;
 
 /// <summary>
-/// The two calls that carry the messages, to one node. Calls for answers share a connection, and take another when the node takes no more on it; a full-duplex call has its own. Any thread.
+/// Carries the publish and subscribe streams to one node. Server-streaming calls share a connection up to the node's stream limit. Each
+/// full-duplex call has its own connection. Thread-safe.
 /// </summary>
 internal sealed class Http2Channel(GoQueueClientOptions options, Uri address) : IDisposable
 {
@@ -11,7 +12,7 @@ internal sealed class Http2Channel(GoQueueClientOptions options, Uri address) : 
     private readonly List<Http2Connection> connections = [];
     private bool isDisposed;
 
-    /// <summary>False when the node, or what stands before it, was not understood: then <see cref="HttpClient"/> may.</summary>
+    /// <summary>False after a protocol error with the node or a proxy. The client then falls back to <see cref="HttpClient"/>.</summary>
     public bool IsUsable => !connector.WasMisunderstood;
 
     /// <exception cref="IOException">The call did not get through.</exception>
@@ -31,7 +32,7 @@ internal sealed class Http2Channel(GoQueueClientOptions options, Uri address) : 
             }
             catch (IOException) when (!isFresh && !cancellationToken.IsCancellationRequested)
             {
-                // The connection may have ended before, and nobody had noticed. Asking twice does no harm.
+                // The pooled connection may have closed unnoticed. The request is safe to retry.
             }
         }
     }
@@ -66,7 +67,7 @@ internal sealed class Http2Channel(GoQueueClientOptions options, Uri address) : 
         return null;
     }
 
-    /// <summary>On a new connection, unless somebody else has just opened one.</summary>
+    /// <summary>Starts a call on a new connection, unless another caller has just opened one.</summary>
     private async Task<Http2Call> BeginAsync(MessageQueue messages, byte[] head, bool isRetry, CancellationToken cancellationToken)
     {
         await opening.WaitAsync(cancellationToken).ConfigureAwait(false);

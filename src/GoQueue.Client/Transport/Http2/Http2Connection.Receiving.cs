@@ -2,14 +2,14 @@ using System.Buffers.Binary;
 
 namespace GoQueue.Client.Transport.Http2;
 
-/// <content>The loop that receives, and what frames do.</content>
+/// <content>The receive loop and frame handling.</content>
 internal sealed partial class Http2Connection : IFrameHandler
 {
     private readonly FrameReader reader;
-    private readonly MemoryStream headers = new(); // of the block that has begun and not ended
+    private readonly MemoryStream headers = new(); // the incomplete header block
     private FrameHeader headersOf;
     private bool isInHeaders;
-    private int received; // bytes of data that the connection's window is still to be given back
+    private int received; // DATA bytes not yet credited to the connection window
 
     /// <summary>Never throws: whatever ends the connection ends its calls.</summary>
     private async Task ReceiveAsync()
@@ -59,7 +59,7 @@ internal sealed partial class Http2Connection : IFrameHandler
         }
         else if (padding > 0)
         {
-            Find(frame)?.GiveWindow(padding); // it counts as data, and nobody else has seen it
+            Find(frame)?.GiveWindow(padding); // padding counts toward flow control but never reaches the body
         }
     }
 
@@ -208,7 +208,7 @@ internal sealed partial class Http2Connection : IFrameHandler
             Http2Call? call = frame.Call == 0 ? null : calls.GetValueOrDefault(frame.Call);
             if (frame.Call != 0 && call is null)
             {
-                return; // it is over
+                return; // the stream has ended
             }
 
             long window = (call?.SendWindow ?? sendWindow) + more;
@@ -235,7 +235,9 @@ internal sealed partial class Http2Connection : IFrameHandler
     private void TakeReset(FrameHeader frame, uint code) =>
         EndCall(frame.Call, new HttpProtocolException(code, $"the server reset the call with HTTP/2 error {(Http2Error)code} ({code})", null));
 
-    /// <summary>Calls that the server has not seen end; the others go on, and new ones take another connection.</summary>
+    /// <summary>
+    /// Handles GOAWAY: fails the streams that the server has not processed. The others continue, and new calls use another connection.
+    /// </summary>
     private void TakeGoAway(int lastSeen, uint code)
     {
         Http2Call[] unseen;
@@ -282,9 +284,9 @@ internal sealed partial class Http2Connection : IFrameHandler
         }
 
         Close(because);
-        reader.End(failure!); // a call that was given up while its data came
+        reader.End(failure!); // covers a call that was cancelled in the middle of a DATA frame
         greeted.TrySetException(failure!);
-        _ = greeted.Task.Exception; // seen, whoever waits
+        _ = greeted.Task.Exception; // marks the exception as observed
         Http2Call[] left;
         lock (gate)
         {
@@ -298,7 +300,7 @@ internal sealed partial class Http2Connection : IFrameHandler
         }
     }
 
-    /// <summary>A courtesy for whoever looks for the reason at the server.</summary>
+    /// <summary>Sends a best-effort GOAWAY to help server-side diagnosis.</summary>
     private void SayGoodbye(Http2Error code)
     {
         try
@@ -308,7 +310,7 @@ internal sealed partial class Http2Connection : IFrameHandler
         }
         catch (Http2Violation)
         {
-            // it does not read what it is told
+            // The server is not reading.
         }
     }
 

@@ -1,6 +1,6 @@
 namespace GoQueue.Client.Transport.Http2;
 
-/// <content>Finds a node that vanished under silent calls, and ends a connection that nobody uses.</content>
+/// <content>Keep-alive pings and the idle timeout.</content>
 internal sealed partial class Http2Connection
 {
     private static readonly TimeSpan WatchInterval = TimeSpan.FromSeconds(5);
@@ -12,7 +12,7 @@ internal sealed partial class Http2Connection
     private readonly ITimer watch;
     private long lastReceived;
     private long idleSince;
-    private long pingedAt; // 0: nothing was asked since the last bytes came
+    private long pingedAt; // 0 if no ping was sent since data last arrived
 
     private void Watch()
     {

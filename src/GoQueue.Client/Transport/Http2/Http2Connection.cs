@@ -4,22 +4,24 @@ using System.Net.Sockets;
 namespace GoQueue.Client.Transport.Http2;
 
 /// <summary>
-/// A connection for the two calls that carry the messages. It has what they need of HTTP/2 and no more: requests without priorities, nothing pushed, no memory of headers.
-/// One loop receives, and hands on what comes where it is; it never waits for anybody.
+/// A minimal HTTP/2 connection for the publish and subscribe streams, without priorities, server push or an HPACK dynamic table. A single
+/// receive loop dispatches data in place and never waits for a reader.
 /// </summary>
-/// <remarks>Parts: this file, the calls and what is sent; <c>.Receiving</c>, the loop and the frames; <c>.Watching</c>, time.</remarks>
+/// <remarks>Files: this one has streams and sending; <c>.Receiving</c>, the loop and frame handling; <c>.Watching</c>, timers.</remarks>
 internal sealed partial class Http2Connection : IDisposable
 {
-    /// <summary>What the server may send ahead on one call; below it a fast reader waits for window updates (docs/rules.md, performance rule 9).</summary>
+    /// <summary>
+    /// The stream flow-control window. A smaller one stalls a fast reader on window updates (docs/rules.md, performance rule 9).
+    /// </summary>
     public const int CallWindowBytes = 4 << 20;
 
-    /// <summary>The same for all calls together. It is given back as bytes come, so the windows of the calls are what bounds them.</summary>
+    /// <summary>The connection flow-control window. It is replenished on receipt, so the stream windows are the effective limit.</summary>
     private const int ConnectionWindowBytes = 64 << 20;
 
-    /// <summary>Both windows before anything was said (RFC 9113, 6.9.2).</summary>
+    /// <summary>The initial stream and connection window (RFC 9113, 6.9.2).</summary>
     private const int InitialWindowBytes = 65_535;
 
-    /// <summary>Sent at once; more is cut, for the sake of the pieces that a system call takes.</summary>
+    /// <summary>The maximum size of one send, which bounds the number of buffers per system call.</summary>
     private const int MaxSendBytes = 1 << 20;
 
     private static readonly byte[] Greeting =
@@ -39,14 +41,14 @@ internal sealed partial class Http2Connection : IDisposable
     private long sendWindow = InitialWindowBytes;
     private long callSendWindow = InitialWindowBytes;
     private int maxFrameBytes = 16 << 10;
-    private long maxCalls = 100; // until the server says it
+    private long maxCalls = 100; // until the server's SETTINGS arrive
     private bool isLeaving;
     private volatile Exception? failure;
 
     /// <param name="stream">The connection; this object owns it.</param>
-    /// <param name="socket">The same without encryption; null when there is one.</param>
-    /// <param name="time">Of the pings.</param>
-    /// <param name="misunderstood">Told when the server breaks the rules.</param>
+    /// <param name="socket">The underlying socket; null with TLS.</param>
+    /// <param name="time">The clock for pings.</param>
+    /// <param name="misunderstood">Invoked when the server violates the protocol.</param>
     public Http2Connection(Stream stream, Socket? socket, TimeProvider time, Action misunderstood)
     {
         this.stream = stream;
@@ -58,10 +60,10 @@ internal sealed partial class Http2Connection : IDisposable
         watch = time.CreateTimer(static state => ((Http2Connection)state!).Watch(), this, WatchInterval, WatchInterval);
     }
 
-    /// <summary>Why the connection is over; null as long as it is not.</summary>
+    /// <summary>The reason the connection closed, or null while it is open.</summary>
     public Exception? Failure => failure;
 
-    /// <summary>Greets the server and waits for its settings.</summary>
+    /// <summary>Sends the connection preface and waits for the server's SETTINGS.</summary>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         await stream.WriteAsync(Greeting, cancellationToken).ConfigureAwait(false);
@@ -88,17 +90,20 @@ internal sealed partial class Http2Connection : IDisposable
             {
                 ReadOnlySpan<byte> part = head[at..Math.Min(head.Length, at + maxFrameBytes)];
                 FrameFlags flags = at + part.Length == head.Length ? FrameFlags.EndOfHeaders : FrameFlags.None;
-                output.Note(Frame(at == 0 ? FrameType.Headers : FrameType.Continuation, lastCall, part, flags)); // under the lock: calls begin in the order of their numbers
+                // queued under the lock, so that streams open in ID order
+                output.Note(Frame(at == 0 ? FrameType.Headers : FrameType.Continuation, lastCall, part, flags));
             }
         }
 
         return true;
     }
 
-    /// <summary>Sends what is noted.</summary>
+    /// <summary>Sends the queued frames.</summary>
     public void Flush() => output.Flush();
 
-    /// <summary>Takes room at the server for so many bytes, or for less; 0 when there is none, and the call is told when that changes.</summary>
+    /// <summary>
+    /// Reserves up to the wanted amount of send window. Returns 0 if none is left; the call is woken when the window grows.
+    /// </summary>
     public int TakeWindow(Http2Call call, int wanted)
     {
         lock (gate)
@@ -110,17 +115,17 @@ internal sealed partial class Http2Connection : IDisposable
         }
     }
 
-    /// <summary>Sends data for which there is room.</summary>
+    /// <summary>Sends data for which send window has been reserved.</summary>
     public ValueTask SendAsync(Http2Call call, ReadOnlyMemory<byte> data, bool isLast) => output.SendAsync(call.Id, data, maxFrameBytes, isLast);
 
-    /// <summary>The server may send so many bytes more on this call.</summary>
+    /// <summary>Grants the server more flow-control credit on a stream.</summary>
     public void GiveWindow(Http2Call call, int bytes)
     {
         lock (gate)
         {
             if (!calls.ContainsKey(call.Id))
             {
-                return; // a server may end the whole connection for a frame behind the reset of its call
+                return; // a server may close the connection for a frame that follows RST_STREAM
             }
 
             output.NoteWindow(call.Id, bytes);
@@ -129,7 +134,7 @@ internal sealed partial class Http2Connection : IDisposable
         output.Flush();
     }
 
-    /// <summary>Takes a call out; when the server has not ended it, tells it that nobody wants the rest.</summary>
+    /// <summary>Removes a call and sends RST_STREAM, unless the server has already ended the stream.</summary>
     public void Forget(Http2Call call)
     {
         lock (gate)
@@ -156,7 +161,7 @@ internal sealed partial class Http2Connection : IDisposable
     /// <summary>Ends the connection and all its calls.</summary>
     public void Dispose() => Close(new IOException("the client closed the connection"));
 
-    /// <summary>The receiving loop notices, and ends the calls.</summary>
+    /// <summary>Closes the stream. The receive loop then ends the calls.</summary>
     private void Close(Exception because)
     {
         lock (gate)

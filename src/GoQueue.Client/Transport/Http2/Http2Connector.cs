@@ -12,10 +12,10 @@ internal sealed class Http2Connector(GoQueueClientOptions options, Uri address)
 
     public Uri Address => address;
 
-    /// <summary>A connection ended because the server broke the rules as they are understood here.</summary>
+    /// <summary>Whether a connection has ended with an HTTP/2 protocol error.</summary>
     public bool WasMisunderstood => wasMisunderstood;
 
-    /// <exception cref="HttpRequestException">There is no connection, and why.</exception>
+    /// <exception cref="HttpRequestException">The connection could not be opened.</exception>
     public async Task<Http2Connection> OpenAsync(CancellationToken cancellationToken)
     {
         using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

@@ -1,11 +1,13 @@
 namespace GoQueue.Client.Transport.Http2;
 
-/// <summary>A full-duplex call on a connection of its own, which ends with it: what is cut in the middle of a write leaves nothing to go on with.</summary>
-/// <param name="connector">To the node.</param>
+/// <summary>
+/// A full-duplex call on a dedicated connection. The connection closes with the call, because an interrupted write makes it unusable.
+/// </summary>
+/// <param name="connector">Opens the connection.</param>
 /// <param name="head">The headers of the request.</param>
-/// <param name="maxAnswerBytes">A larger answer breaks the call.</param>
-/// <param name="take">Looks at an answer in place; on the receiving loop, so it is quick.</param>
-/// <param name="wake">Told once after the answers that came together, and when the call is open.</param>
+/// <param name="maxAnswerBytes">The size limit of a response; a larger one fails the call.</param>
+/// <param name="take">Processes a response in place. Runs on the receive loop and must return quickly.</param>
+/// <param name="wake">Invoked when the call opens, and once after each burst of responses.</param>
 internal sealed class Http2DuplexCall(Http2Connector connector, byte[] head, int maxAnswerBytes, Action<ReadOnlyMemory<byte>> take, Action wake) : IDuplexCall
 {
     private volatile Http2Call? call;
@@ -42,7 +44,7 @@ internal sealed class Http2DuplexCall(Http2Connector connector, byte[] head, int
         }
         catch (Exception)
         {
-            // It is over already, which shows where it runs.
+            // The call has already ended; RunAsync reports why.
         }
     }
 }

@@ -1,7 +1,10 @@
 namespace GoQueue.Client.Transport.Http2;
 
-/// <summary>The server, or something between, does not keep to HTTP/2 as it is understood here. The connection ends, and the next one is left to <see cref="HttpClient"/>.</summary>
-/// <param name="code">Told to the server (RFC 9113, 7).</param>
+/// <summary>
+/// The server or a proxy sent something that this HTTP/2 implementation considers invalid. The connection closes, and later connections use
+/// <see cref="HttpClient"/>.
+/// </summary>
+/// <param name="code">The error code sent to the server (RFC 9113, 7).</param>
 /// <param name="detail">What was expected and what was seen.</param>
 internal sealed class Http2Violation(Http2Error code, string detail) : IOException($"the server violated the HTTP/2 protocol: {detail}")
 {

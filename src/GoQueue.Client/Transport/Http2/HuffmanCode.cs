@@ -2,15 +2,13 @@ using System.Text;
 
 namespace GoQueue.Client.Transport.Http2;
 
-/// <summary>
-/// The code of header texts (RFC 7541, 5.2). It is canonical: codes of one length follow each other in the order of their symbols, so the lengths say all.
-/// </summary>
+/// <summary>The HPACK Huffman code (RFC 7541, 5.2). It is canonical, so the code lengths fully define it.</summary>
 internal static class HuffmanCode
 {
     private const int EndOfString = 256;
     private const int MaxBits = 30;
 
-    /// <summary>Bits of each symbol's code, the end of the string last (RFC 7541, appendix B).</summary>
+    /// <summary>The code length of each symbol, with EOS last (RFC 7541, appendix B).</summary>
     private static readonly byte[] Lengths =
     [
         13, 23, 28, 28, 28, 28, 28, 28, 28, 24, 30, 28, 28, 30, 28, 28,
@@ -37,7 +35,7 @@ internal static class HuffmanCode
 
     private static readonly int[] CodesOfLength = [.. Enumerable.Range(0, MaxBits + 1).Select(bits => Lengths.Count(length => length == bits))];
 
-    /// <summary>Null when the bytes are not such a text.</summary>
+    /// <summary>Decodes a string. Returns null if the encoding is invalid.</summary>
     public static string? Decode(ReadOnlySpan<byte> coded)
     {
         StringBuilder text = new(coded.Length * 8 / 5);
@@ -45,7 +43,7 @@ internal static class HuffmanCode
         int first = 0; // first code of that length
         int before = 0; // symbols with shorter codes
         int bits = 0;
-        bool isPadding = true; // all ones so far, as in the beginning of the end of the string
+        bool isPadding = true; // all ones so far, which is a prefix of EOS
         foreach (byte next in coded)
         {
             for (int bit = 7; bit >= 0; bit--)

@@ -4,14 +4,14 @@ namespace GoQueue.Client.Transport.Http2;
 internal interface IFrameHandler
 {
     /// <summary>A data frame begins.</summary>
-    /// <returns>Who takes its bytes; null when they are to be dropped.</returns>
+    /// <returns>The destination of the payload, or null to discard it.</returns>
     IResponseBody? BeginData(FrameHeader frame);
 
     /// <summary>All of a data frame was taken.</summary>
     /// <param name="frame">The frame.</param>
-    /// <param name="padding">Bytes of it that were no data.</param>
+    /// <param name="padding">The number of padding bytes.</param>
     void EndData(FrameHeader frame, int padding);
 
-    /// <summary>Any other frame, whole.</summary>
+    /// <summary>Handles a complete frame other than DATA.</summary>
     void Take(FrameHeader frame, ReadOnlySpan<byte> payload);
 }

@@ -1,15 +1,17 @@
 namespace GoQueue.Client.Transport.Http2;
 
-/// <summary>Where the bytes of a response go. The connection's receiving loop alone calls it, so it never waits.</summary>
+/// <summary>The destination of a response body. Only the connection's receive loop calls it, so it must not block.</summary>
 internal interface IResponseBody
 {
-    /// <summary>Room for the next bytes, which may be filled until <see cref="Advance"/> or <see cref="End"/>; empty when nobody wants them any more.</summary>
+    /// <summary>
+    /// Returns a buffer that is writable until <see cref="Advance"/> or <see cref="End"/>; empty if the response was abandoned.
+    /// </summary>
     Memory<byte> GetRoom();
 
-    /// <summary>So many bytes were put there.</summary>
+    /// <summary>Commits the bytes that were written to the buffer.</summary>
     void Advance(int count);
 
-    /// <summary>Nothing more comes.</summary>
+    /// <summary>Signals the end of the body.</summary>
     /// <param name="failure">Null when the server ended the response; how the call went is in its trailers.</param>
     void End(Exception? failure);
 }

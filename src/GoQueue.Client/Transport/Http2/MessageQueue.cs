@@ -4,27 +4,28 @@ using GoQueue.Threading;
 namespace GoQueue.Client.Transport.Http2;
 
 /// <summary>
-/// The messages of a response, each received straight into its own buffer, until somebody takes them. What was not admitted yet is held back at the server:
-/// at most one window of it is here. One thread fills it, one reader takes.
+/// Queues response messages, each received directly into its own buffer. Flow control limits unadmitted data to one window. One writer and
+/// one reader.
 /// </summary>
 internal sealed class MessageQueue(int maxMessageBytes) : IResponseBody
 {
     private readonly Lock gate = new();
     private readonly Queue<Message> messages = new();
-    private readonly AsyncSignal changed = new(runsInline: true); // the reader goes on where the bytes came: they are in that processor's cache
+    // The reader continues on the receiving thread, where the data is in the CPU cache.
+    private readonly AsyncSignal changed = new(runsInline: true);
     private readonly byte[] prefix = new byte[GrpcFrame.PrefixBytes];
     private Http2Call? call;
-    private Message? last; // the one that is not whole
+    private Message? last; // the incomplete message
     private int prefixBytes;
-    private int returned; // to the server's window, but not told yet
-    private int held; // received and not returned
+    private int returned; // window credit not yet sent to the server
+    private int held; // bytes received but not yet credited
     private bool isFilling;
     private bool isAbandoned;
     private bool isRefused;
     private bool hasEnded;
     private Exception? failure;
 
-    /// <summary>Begins a call whose answers come here. Null when the connection takes no more.</summary>
+    /// <summary>Starts a call that delivers its responses here. Returns null if the connection accepts no more calls.</summary>
     public Http2Call? BeginOn(Http2Connection connection, ReadOnlySpan<byte> head)
     {
         call = new Http2Call(connection, this);
@@ -32,9 +33,9 @@ internal sealed class MessageQueue(int maxMessageBytes) : IResponseBody
     }
 
     /// <summary>The next message, or null at the end of the response. The caller owns the buffer's one reference.</summary>
-    /// <param name="admit">Waited for once the size is known, before more than a window of it is taken.</param>
-    /// <param name="dismiss">Told the same size when the message then cannot be read.</param>
-    /// <param name="cancellationToken">Of the waiting for <paramref name="admit"/>; <see cref="Abandon"/> ends any other.</param>
+    /// <param name="admit">Awaited once the size is known, before more than one window of the message is received.</param>
+    /// <param name="dismiss">Invoked with the same size if the admitted message cannot be read.</param>
+    /// <param name="cancellationToken">Cancels the wait for <paramref name="admit"/>; <see cref="Abandon"/> ends all other waits.</param>
     public async ValueTask<SharedBuffer?> ReadAsync(Func<int, CancellationToken, ValueTask> admit, Action<int> dismiss, CancellationToken cancellationToken)
     {
         Message? next;
@@ -67,7 +68,7 @@ internal sealed class MessageQueue(int maxMessageBytes) : IResponseBody
         }
     }
 
-    /// <summary>Nobody reads any more.</summary>
+    /// <summary>Stops reading and releases the queued messages.</summary>
     public void Abandon(Exception because)
     {
         lock (gate)
@@ -169,7 +170,7 @@ internal sealed class MessageQueue(int maxMessageBytes) : IResponseBody
         }
     }
 
-    /// <summary>With no message left: true at the orderly end.</summary>
+    /// <summary>Returns true if the queue is empty and the response ended cleanly. Throws if it failed.</summary>
     private bool IsOver()
     {
         lock (gate)
@@ -207,7 +208,7 @@ internal sealed class MessageQueue(int maxMessageBytes) : IResponseBody
         }
     }
 
-    /// <summary>The prefix is there.</summary>
+    /// <summary>Starts a message once its length prefix is complete.</summary>
     private bool Begin()
     {
         prefixBytes = 0;
@@ -218,7 +219,7 @@ internal sealed class MessageQueue(int maxMessageBytes) : IResponseBody
         }
         catch (GoQueueException refused)
         {
-            failure ??= refused; // of this call alone; the messages before it are still taken
+            failure ??= refused; // fails only this call; earlier messages remain readable
             isRefused = true;
             return false;
         }
@@ -235,7 +236,7 @@ internal sealed class MessageQueue(int maxMessageBytes) : IResponseBody
         returned += bytes;
     }
 
-    /// <summary>Lets the server send what there is room for again, a quarter of the window at a time.</summary>
+    /// <summary>Sends a window update once a quarter of the window has been freed.</summary>
     private void Tell()
     {
         int bytes;
@@ -253,7 +254,7 @@ internal sealed class MessageQueue(int maxMessageBytes) : IResponseBody
         call!.GiveWindow(bytes);
     }
 
-    /// <summary>Under the lock, and only what is not being filled.</summary>
+    /// <summary>Releases the buffers unless a receive is in progress. The caller holds <c>gate</c>.</summary>
     private void Release()
     {
         if (isFilling)

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace GoQueue.Client.Transport.Http2;
 
-/// <summary>Writes the headers of a gRPC request, none of them for the server to remember.</summary>
+/// <summary>Encodes the headers of a gRPC request without using the HPACK dynamic table.</summary>
 internal static class RequestHead
 {
     private const int MethodPost = 3;
@@ -16,8 +16,8 @@ internal static class RequestHead
     private const int Authorization = 23;
 
     /// <summary>The header block.</summary>
-    /// <param name="address">Of the node.</param>
-    /// <param name="path">Of the method, from the slash on.</param>
+    /// <param name="address">The node's address.</param>
+    /// <param name="path">The method path, with a leading slash.</param>
     /// <param name="clientId">The user agent.</param>
     /// <param name="authorization">Null for none.</param>
     public static byte[] Write(Uri address, string path, string clientId, string? authorization = null)
@@ -31,7 +31,7 @@ internal static class RequestHead
         Known(block, UserAgent, clientId);
         if (authorization is not null)
         {
-            Number(block, 0x10, 4, Authorization); // never to be remembered, by whoever passes it on either
+            Number(block, 0x10, 4, Authorization); // never indexed, including by proxies
             Text(block, authorization);
         }
 

@@ -1,6 +1,6 @@
 namespace GoQueue.Client.Transport.Http2;
 
-/// <summary>The headers that both sides know by number, from 1 (RFC 7541, appendix A).</summary>
+/// <summary>The HPACK static table, indexed from 1 (RFC 7541, appendix A).</summary>
 internal static class StaticHeaders
 {
     public static readonly (string Name, string Value)[] All =

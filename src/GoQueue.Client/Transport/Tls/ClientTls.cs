@@ -6,11 +6,11 @@ using GoQueue.Certificates;
 namespace GoQueue.Client.Transport.Tls;
 
 /// <summary>
-/// TLS as <see cref="TlsFiles"/> say it. What is checked of a node's certificate is what the framework checks; only the reason of a refusal is put in words that help.
+/// Builds TLS options from <see cref="TlsFiles"/>. Certificate validation is the framework's; only the error messages are improved.
 /// </summary>
 internal static class ClientTls
 {
-    /// <exception cref="CertificateException">A file is not what it should be.</exception>
+    /// <exception cref="CertificateException">A file is invalid.</exception>
     public static SslClientAuthenticationOptions Of(TlsFiles files)
     {
         SslClientAuthenticationOptions options = new() { RemoteCertificateValidationCallback = Check };
@@ -34,7 +34,7 @@ internal static class ClientTls
 
     private static StoredFile? Read(string? path) => path is null ? null : StoredFile.Read(path);
 
-    /// <summary>Exactly what is right without this check is right with it.</summary>
+    /// <summary>Accepts exactly the certificates that default validation accepts, and throws a descriptive error for the others.</summary>
     private static bool Check(object sender, X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors)
     {
         if (errors != SslPolicyErrors.None)

@@ -1,6 +1,8 @@
 namespace GoQueue.Core.Records.Compression;
 
-/// <summary>The codecs of a batch's records behind one pair of calls. Output is pooled and, when inflating, capped while it is produced.</summary>
+/// <summary>
+/// Compresses and decompresses a batch's records with any codec. Output is pooled, and the size limit is enforced during decompression.
+/// </summary>
 internal static class BatchCompression
 {
     /// <summary>
@@ -23,10 +25,10 @@ internal static class BatchCompression
         return output.Length < headerSize + records.Length ? SharedBuffer.CopyOf(output.Span) : null;
     }
 
-    /// <summary>Inflates records. Never holds more than <paramref name="maxBytes"/> of output (rounded up by the pool).</summary>
+    /// <summary>Decompresses records. Never holds more than <paramref name="maxBytes"/> of output (rounded up by the pool).</summary>
     public static Error? Inflate(CompressionCodec codec, ReadOnlySpan<byte> compressed, int maxBytes, out InflatedRecords? inflated)
     {
-        // One byte beyond the cap must still fit into an array: that is how a codec notices that there is too much.
+        // Codecs detect oversized output by reading one byte beyond the limit, so that byte must still fit in an array.
         int cap = Math.Clamp(maxBytes, 0, Array.MaxLength - 1);
         return codec switch
         {

@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace GoQueue.Core.Records.Compression;
 
-/// <summary>Pooled output of a decompressor. Disposing twice is fine: a reader and the enumerator over it both do.</summary>
+/// <summary>Pooled output of a decompressor. Disposal is idempotent, because both a reader and its enumerator dispose it.</summary>
 internal sealed class InflatedRecords(byte[] array, int length) : IDisposable
 {
     private byte[]? array = array;

@@ -5,14 +5,16 @@ using Snappier;
 namespace GoQueue.Core.Records.Compression;
 
 /// <summary>
-/// Snappy as Kafka clients use it. Written in the framing of snappy-java ("xerial"): an 16-byte header, then blocks of a 4-byte length and
-/// a raw snappy block of up to 32 KiB of input. Read in that framing or as one raw block, which some clients send.
+/// Snappy as Kafka clients use it. Writes the snappy-java ("xerial") framing: a 16-byte header, then blocks that each have a 4-byte length
+/// and a raw Snappy block of up to 32 KiB of input. Reads that framing or a single raw block, which some clients send.
 /// </summary>
 internal static class SnappyCodec
 {
     private const int BlockInputBytes = 32 * 1024;
 
-    /// <summary>No element makes more than 64 bytes out of 3, so a block that announces more than this many times its size is a lie.</summary>
+    /// <summary>
+    /// The maximum expansion ratio. A Snappy element expands 3 bytes to at most 64, so a block that declares more is corrupt.
+    /// </summary>
     private const int MaxExpansion = 22;
 
     /// <summary>Magic, version 1, lowest compatible version 1.</summary>
@@ -44,7 +46,7 @@ internal static class SnappyCodec
             return Corrupt("the framing header is truncated");
         }
 
-        // First pass: add up the announced sizes, which allocates nothing and refuses what is too large. Second pass: inflate.
+        // The first pass sums the declared sizes and rejects oversized input without allocating. The second pass decompresses.
         ReadOnlySpan<byte> blocks = isFramed ? compressed[FramingHeader.Length..] : compressed;
         long total = 0;
         for (ReadOnlySpan<byte> rest = blocks; !rest.IsEmpty;)
@@ -105,7 +107,7 @@ internal static class SnappyCodec
         return true;
     }
 
-    /// <summary>Reads the announced output size. False when it is malformed or cannot come out of this block.</summary>
+    /// <summary>Reads the declared output size. Returns false if it is malformed or impossible for a block of this size.</summary>
     internal static bool TryReadLength(ReadOnlySpan<byte> block, out int length)
     {
         length = 0;

@@ -7,13 +7,13 @@ using ZstdSharp.Unsafe;
 
 namespace GoQueue.Core.Records.Compression;
 
-/// <summary>Gzip (RFC 1952), LZ4 frames and zstd (RFC 8878), each a stream, over pooled memory.</summary>
+/// <summary>The stream-based codecs, over pooled memory: gzip (RFC 1952), LZ4 frames and zstd (RFC 8878).</summary>
 internal static class StreamCodec
 {
-    /// <summary>Frames as Kafka clients take them: blocks of 64 KiB that do not refer to each other.</summary>
+    /// <summary>The frame format that Kafka clients accept: independent blocks of 64 KiB.</summary>
     private static readonly LZ4EncoderSettings KafkaFrames = new() { BlockSize = 64 << 10, ChainBlocks = false };
 
-    /// <summary>What encoders that do not know the size in advance ask for, whatever little they then write.</summary>
+    /// <summary>The window size (log2) that streaming encoders request, however little data they write.</summary>
     private const int UsualZstdWindow = 23;
 
     public static void Compress(CompressionCodec codec, ReadOnlySpan<byte> source, PooledBytes output)
@@ -45,7 +45,8 @@ internal static class StreamCodec
         }
 
         DecompressionStream zstd = new(source);
-        zstd.SetParameter(ZSTD_dParameter.ZSTD_d_windowLogMax, Math.Max(UsualZstdWindow, BitOperations.Log2((uint)maxBytes))); // it holds a window beside the output
+        // The decoder holds a window in addition to the output.
+        zstd.SetParameter(ZSTD_dParameter.ZSTD_d_windowLogMax, Math.Max(UsualZstdWindow, BitOperations.Log2((uint)maxBytes)));
         return zstd;
     }
 
@@ -59,7 +60,7 @@ internal static class StreamCodec
             using Stream decompressor = Decompressor(codec, source, maxBytes);
             while (true)
             {
-                // One byte of room beyond the cap tells a full output from one that is too large.
+                // Allow one byte beyond the limit, to distinguish output at the limit from output above it.
                 int room = (int)Math.Min(output.Length, maxBytes + 1L) - length;
                 if (room == 0)
                 {
@@ -81,7 +82,7 @@ internal static class StreamCodec
                 }
             }
         }
-        catch (Exception damage) when (damage is not OutOfMemoryException) // each library has its own ways to say that bytes are damaged
+        catch (Exception damage) when (damage is not OutOfMemoryException) // Each library reports corrupt input with different exceptions.
         {
             ArrayPool<byte>.Shared.Return(output);
             return RecordBatchValidator.Corrupt($"the records are not valid {codec} data: {damage.Message}");

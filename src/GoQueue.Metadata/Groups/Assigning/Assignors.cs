@@ -2,11 +2,14 @@ using GoQueue.Core;
 
 namespace GoQueue.Metadata.Groups.Assigning;
 
-/// <summary>Who is to have which partition. Pure: the same members and holdings give the same answer on every node, and asked again about its own answer it changes nothing.</summary>
+/// <summary>
+/// Computes a group's target partition assignment. Pure and stable: the same members and ownership give the same result on every node, and
+/// running it on its own result changes nothing.
+/// </summary>
 internal static class Assignors
 {
-    /// <param name="holdings">By topic and partition, as it is now.</param>
-    /// <returns>Places of members by topic and partition; nobody where no member reads the topic.</returns>
+    /// <param name="holdings">The current owners, by topic and partition.</param>
+    /// <returns>Member indexes by topic and partition. A partition is unassigned if no member subscribes to its topic.</returns>
     public static int[][] Assign(Assignor assignor, Subscriptions subscriptions, IReadOnlyList<Holding[]> holdings) => assignor switch
     {
         Assignor.Sticky => new StickyAssignment(subscriptions, holdings).Run(),
@@ -16,7 +19,7 @@ internal static class Assignors
         _ => throw new InvariantViolationException($"assignor {assignor} has no rule"),
     };
 
-    /// <summary>Each topic by itself: the first members get one more when it does not come out even.</summary>
+    /// <summary>Assigns contiguous ranges per topic. If the partitions do not divide evenly, the first members get one extra.</summary>
     private static int[][] AssignRanges(Subscriptions subscriptions, IReadOnlyList<Holding[]> holdings)
     {
         int[][] target = new int[holdings.Count][];
@@ -39,12 +42,15 @@ internal static class Assignors
     private static int ShareOf(int partition, int partitions, int readers)
     {
         int smaller = partitions / readers;
-        int larger = partitions % readers; // so many have one more
+        int larger = partitions % readers; // The number of members with one extra partition.
         int inLarger = larger * (smaller + 1);
         return partition < inLarger ? partition / (smaller + 1) : larger + ((partition - inLarger) / smaller);
     }
 
-    /// <summary>Who reads a topic goes on with it; what nobody reads goes to who reads another one, or else to the one that joined first.</summary>
+    /// <summary>
+    /// Assigns each topic to a single member. The current reader keeps the topic. An unassigned topic goes to the reader of another topic,
+    /// or else to the oldest member.
+    /// </summary>
     private static int[][] AssignToOne(Subscriptions subscriptions, IReadOnlyList<Holding[]> holdings)
     {
         int[] byAge = [.. Enumerable.Range(0, subscriptions.Members.Count).OrderBy(member => subscriptions.Members[member].Id.Number)];
@@ -61,7 +67,7 @@ internal static class Assignors
         static IEnumerable<int> ReadersOf(Holding[] topic) => topic.Where(holding => holding.Member != Subscriptions.Nobody).OrderBy(holding => holding.IsLeaving).Select(holding => holding.Member);
     }
 
-    /// <summary>One after the other over all topics; who does not read a topic is passed over.</summary>
+    /// <summary>Assigns round-robin across all topics, skipping members that do not subscribe to the topic.</summary>
     private static int[][] AssignInTurn(Subscriptions subscriptions, IReadOnlyList<Holding[]> holdings)
     {
         int count = subscriptions.Members.Count;

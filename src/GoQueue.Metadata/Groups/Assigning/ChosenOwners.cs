@@ -5,8 +5,9 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Metadata.Groups.Assigning;
 
 /// <summary>
-/// The next step of a group whose members assign. They have handed partitions over among themselves, so nothing is revoked. A partition that nobody gets stays with its owner, who commits its position
-/// only after it has heard that it is to let go.
+/// Plans the next rebalance step for a group with client-side assignment. The members have already handed over partitions among themselves,
+/// so nothing is revoked. A partition without a new owner stays with the old one, which commits its offset only after it learns that it
+/// must release the partition.
 /// </summary>
 internal static class ChosenOwners
 {

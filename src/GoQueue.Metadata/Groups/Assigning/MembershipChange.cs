@@ -7,18 +7,21 @@ public sealed record MembershipChange
 {
     public static readonly MembershipChange None = new();
 
-    /// <summary>Members that go, and why: "left", "was not heard of for 30 s".</summary>
+    /// <summary>The departing members, each with a reason, such as an explicit leave or a session timeout.</summary>
     public IReadOnlyDictionary<int, string> Left { get; init; } = new Dictionary<int, string>();
 
-    /// <summary>In order of their numbers.</summary>
+    /// <summary>The new members, sorted by member number.</summary>
     public IReadOnlyList<MemberImage> Joined { get; init; } = [];
 
-    /// <summary>Static members that returned: the new number by that of the one that goes, whose partitions it gets.</summary>
+    /// <summary>Maps the old number of each returning static member to its new number, which inherits the partitions.</summary>
     public IReadOnlyDictionary<int, int> Successors { get; init; } = new Dictionary<int, int>();
 
-    /// <summary>Revoked partitions that their owners gave back.</summary>
+    /// <summary>Revoked partitions that their owners have released.</summary>
     public IReadOnlySet<TopicPartition> Released { get; init; } = new HashSet<TopicPartition>();
 
-    /// <summary>Where members assign: who gets which partition. Raises the epoch even when nothing moves; null for no such step.</summary>
+    /// <summary>
+    /// The owner of each partition under client-side assignment, or null if there is no new assignment. An assignment increments the epoch
+    /// even if no partition moves.
+    /// </summary>
     public IReadOnlyDictionary<TopicPartition, int>? Owners { get; init; }
 }

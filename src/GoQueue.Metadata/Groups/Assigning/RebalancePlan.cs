@@ -5,8 +5,9 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Metadata.Groups.Assigning;
 
 /// <summary>
-/// The next step of a group towards its balanced assignment. A partition that has to move is revoked first and given to somebody else only when its owner gave it
-/// back or left; those that stay are not touched. A paused group gives out none. Pure: any coordinator would propose the same.
+/// Plans a group's next incremental step towards a balanced assignment. A partition that must move is revoked first, and reassigned only
+/// after its owner releases it or leaves. Other partitions are unaffected. A paused group gets no new assignments. Pure: every coordinator
+/// computes the same plan.
 /// </summary>
 public sealed class RebalancePlan
 {
@@ -28,8 +29,8 @@ public sealed class RebalancePlan
         subscriptions = members.Count == 0 ? null : new Subscriptions(members, [.. topics.Values.Select(topic => topic.Name)]);
     }
 
-    /// <summary>What to propose, based on this image; null when everything is as it should be.</summary>
-    /// <param name="at">Stands in the group as the time of the rebalance.</param>
+    /// <summary>Returns the command to propose for this image, or null if no change is needed.</summary>
+    /// <param name="at">The time to record for the rebalance.</param>
     public static RebalanceGroupCommand? Next(MetadataImage image, GroupImage group, MembershipChange change, UnixMillis at)
     {
         if (group.Members.Where(member => !change.Left.ContainsKey(member.Id.Number)).Concat(change.Joined).FirstOrDefault() is { IsAssignedByMembers: true })
@@ -52,12 +53,12 @@ public sealed class RebalancePlan
     {
         if (subscriptions is null)
         {
-            return []; // a group without members has no topics, by rule
+            return []; // A group without members never has topics.
         }
 
         int[][]? target = group.Type == GroupType.Shared ? null : Target();
         List<TopicAssignment> assignments = [.. group.Topics.Where(topic => !topics.ContainsKey(topic.Id)).Select(topic => new TopicAssignment(topic.Id, topic.Name, 0, []))];
-        int room = RebalanceGroupCommand.MaxItems; // what does not fit follows, because the plan is made again from what came of this one
+        int room = RebalanceGroupCommand.MaxItems; // Changes that do not fit are included in the next plan.
         int place = 0;
         foreach (TopicImage topic in topics.Values)
         {
@@ -74,7 +75,7 @@ public sealed class RebalancePlan
         return assignments;
     }
 
-    /// <summary>Who is to have what in the end, by topic and partition, as places of members.</summary>
+    /// <summary>Returns the target assignment as member indexes, by topic and partition.</summary>
     private int[][] Target()
     {
         Dictionary<int, int> places = [];
@@ -105,7 +106,7 @@ public sealed class RebalancePlan
             bool isFree = owner.IsNobody || change.Left.ContainsKey(owner.Member) || change.Released.Contains(partition);
             if (isFree)
             {
-                wanted = group.IsPaused ? 0 : wanted; // its positions may be moving
+                wanted = group.IsPaused ? 0 : wanted; // A paused group's offsets may be in the middle of a reset.
                 if (wanted != 0 || (change.Released.Contains(partition) && !change.Left.ContainsKey(owner.Member)))
                 {
                     yield return new OwnerChange(i, wanted);

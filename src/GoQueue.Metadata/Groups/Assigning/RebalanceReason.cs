@@ -4,7 +4,7 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Metadata.Groups.Assigning;
 
-/// <summary>Why partitions move, in a sentence for people; empty when nothing happened but the end of an earlier rebalance.</summary>
+/// <summary>Builds a human-readable reason for a rebalance. It is empty if the step only completes an earlier rebalance.</summary>
 internal static class RebalanceReason
 {
     public static string Of(GroupImage group, MembershipChange change, IReadOnlyList<TopicImage> topics)

@@ -1,8 +1,9 @@
 namespace GoQueue.Metadata.Groups.Assigning;
 
 /// <summary>
-/// Everybody keeps what they have; what nobody has goes to who has least; then the one with most gives to the one with least until they differ by one at most.
-/// With equal subscriptions that moves as few partitions as any balanced answer does. With different ones no single move would make it better.
+/// The sticky assignor. Members keep their partitions, and unassigned partitions go to the least loaded member. Partitions then move from
+/// the most to the least loaded member until loads differ by at most one. With equal subscriptions, this makes the fewest possible moves.
+/// With different subscriptions, no single further move improves the balance.
 /// </summary>
 internal sealed class StickyAssignment
 {
@@ -10,7 +11,7 @@ internal sealed class StickyAssignment
     private readonly int[][] target;
     private readonly List<(int Topic, int Partition)>[] held;
 
-    /// <summary>The members of each class, least loaded first.</summary>
+    /// <summary>The members of each subscription class, least loaded first.</summary>
     private readonly SortedSet<(int Load, int Member)>[] takers;
 
     public StickyAssignment(Subscriptions subscriptions, IReadOnlyList<Holding[]> holdings)
@@ -19,7 +20,7 @@ internal sealed class StickyAssignment
         target = [.. holdings.Select(topic => Array.ConvertAll(topic, holding => holding.Member))];
         held = [.. subscriptions.Members.Select(_ => new List<(int, int)>())];
         HoldWhere(holdings, isLeaving: false);
-        HoldWhere(holdings, isLeaving: true); // last in the list, so first to go
+        HoldWhere(holdings, isLeaving: true); // Added last, so these partitions move first.
         takers = [.. Enumerable.Range(0, subscriptions.ClassCount).Select(_ => new SortedSet<(int, int)>())];
         for (int member = 0; member < held.Length; member++)
         {
@@ -72,7 +73,9 @@ internal sealed class StickyAssignment
         }
     }
 
-    /// <summary>True when something moved. Ends, because every move brings two members closer together.</summary>
+    /// <summary>
+    /// Returns true if any partition moved. Terminates because every move reduces the load difference between two members.
+    /// </summary>
     private bool Balance()
     {
         bool hasMoved = false;
@@ -83,7 +86,7 @@ internal sealed class StickyAssignment
             givers.Remove(most);
             if (FindMove(most.Member) is not { } move)
             {
-                continue; // nobody takes anything from this one as things stand
+                continue; // No other member can currently take a partition from this one.
             }
 
             bool mayTakerGive = givers.Remove((held[move.Taker].Count, move.Taker));

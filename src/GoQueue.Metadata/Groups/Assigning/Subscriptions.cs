@@ -3,7 +3,7 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Metadata.Groups.Assigning;
 
-/// <summary>What is to be shared out among whom. Members and topics are meant by their places in these lists.</summary>
+/// <summary>The input of an assignor: which members subscribe to which topics. Members and topics are identified by list index.</summary>
 internal sealed class Subscriptions
 {
     public const int Nobody = -1;
@@ -11,11 +11,11 @@ internal sealed class Subscriptions
     private readonly int[] classOf;
     private readonly bool[][] readsByClass;
 
-    /// <param name="members">At least one.</param>
-    /// <param name="topicNames">Of the topics that exist, by place.</param>
+    /// <param name="members">At least one member.</param>
+    /// <param name="topicNames">The names of the existing topics, by topic index.</param>
     public Subscriptions(IReadOnlyList<MemberImage> members, IReadOnlyList<string> topicNames)
     {
-        // Static members first, by their own name: one that returns has its old place, though another number (G7).
+        // Sort static members first, by instance id, so that a returning member keeps its index despite its new number (G7).
         Members = [.. members.OrderBy(member => member.InstanceId is null).ThenBy(member => member.InstanceId, StringComparer.Ordinal).ThenBy(member => member.Id.Number)];
         classOf = new int[Members.Count];
         Dictionary<string, int> classes = [];
@@ -35,7 +35,7 @@ internal sealed class Subscriptions
 
     public IReadOnlyList<MemberImage> Members { get; }
 
-    /// <summary>Members with the same topics are of one class.</summary>
+    /// <summary>The number of subscription classes. Members with the same topics form one class.</summary>
     public int ClassCount => readsByClass.Length;
 
     public int ClassOf(int member) => classOf[member];
@@ -45,7 +45,9 @@ internal sealed class Subscriptions
     public bool ClassReads(int memberClass, int topic) => readsByClass[memberClass][topic];
 }
 
-/// <summary>A partition that has a member now, or waits for one.</summary>
-/// <param name="Member">Place of the member; <see cref="Subscriptions.Nobody"/> when anybody may get it.</param>
-/// <param name="IsLeaving">It is on its way from that member: if the member has to give something, this first.</param>
+/// <summary>The current ownership of a partition.</summary>
+/// <param name="Member">The owner's member index; <see cref="Subscriptions.Nobody"/> if unassigned.</param>
+/// <param name="IsLeaving">
+/// True if the partition is being revoked from that member. If the member must lose a partition, this one moves first.
+/// </param>
 internal readonly record struct Holding(int Member, bool IsLeaving);

@@ -11,7 +11,10 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Access;
 
-/// <summary>Keys and rules for admins, in the messages of the protocol; for REST and gRPC alike. Codes: InvalidArgument, PreconditionFailed, and those of the metadata log.</summary>
+/// <summary>
+/// Manages API keys and ACLs for both REST and gRPC, using protobuf messages. Codes: InvalidArgument, PreconditionFailed, and those of the
+/// metadata log.
+/// </summary>
 internal sealed class AccessAdmin(BrokerPorts broker, ActPlans plans, AccessGate gate, TimeProvider time)
 {
     private const long DefaultOverlapMillis = 24 * 3600 * 1000L;
@@ -57,7 +60,7 @@ internal sealed class AccessAdmin(BrokerPorts broker, ActPlans plans, AccessGate
             return new Error(ErrorCode.InvalidArgument, $"key {old.Id} has no secret to rotate; renew the certificate of {old.Certificate} instead");
         }
 
-        // The new one lives as long as the old one was to.
+        // The new key gets the same total lifetime as the old key.
         UnixMillis now = UnixMillis.From(time);
         UnixMillis expires = old.Expires.IsNone ? UnixMillis.None : new UnixMillis(now.Value + (old.Expires.Value - old.Created.Value));
         ApiKey key = ApiKey.Draw();
@@ -97,7 +100,7 @@ internal sealed class AccessAdmin(BrokerPorts broker, ActPlans plans, AccessGate
     public async ValueTask<Result<V1.RemoveRuleResponse>> RemoveRuleAsync(V1.RemoveRuleRequest request, CancellationToken cancellationToken) =>
         (await ChangeAsync(request, request.Force, cancellationToken, new AccessChange.RemoveRule(request.Id))).TryGet(out Planned<AccessRegistry> ran, out Error error) ? new V1.RemoveRuleResponse { Plan = ran.Plan } : error;
 
-    /// <summary>By the rules alone, also while authentication is off.</summary>
+    /// <summary>Evaluates the ACLs, even when authentication is off.</summary>
     public Result<V1.TestRulesResponse> Test(V1.TestRulesRequest request)
     {
         if (!AccessMapping.ActionsOf([request.Action]).TryGet(out AccessActions action, out Error error) || !AccessMapping.KindOf(request.Resource).TryGet(out ResourceKind kind, out error))
@@ -120,7 +123,7 @@ internal sealed class AccessAdmin(BrokerPorts broker, ActPlans plans, AccessGate
         return response;
     }
 
-    /// <summary>Without the time of day and the new id, which every look would have others of.</summary>
+    /// <summary>Plans a key rotation. Omits the current time and the new key ID, which would differ on every dry run.</summary>
     private static Result<IReadOnlyList<PlannedChange>> LookAtRotation(AccessKey old, long overlap) => (PlannedChange[])
     [
         new PlannedChange($"key {old.Id} of {old.User}", old.Expires.IsNone ? "valid" : $"valid until {DateTimeOffset.FromUnixTimeMilliseconds(old.Expires.Value):u}", overlap == 0 ? "expires immediately" : $"expires after {TimeSpan.FromMilliseconds(overlap)}"),

@@ -4,7 +4,7 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Access;
 
-/// <summary>The description of keys and rules, below <c>/v1/admin</c>.</summary>
+/// <summary>OpenAPI descriptions of the key and ACL endpoints under <c>/v1/admin</c>.</summary>
 internal static class AccessDocs
 {
     private const string Tag = "Access";

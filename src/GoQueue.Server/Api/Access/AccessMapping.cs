@@ -4,7 +4,7 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Access;
 
-/// <summary>Between keys and rules and the messages of the protocol, which are those of REST too.</summary>
+/// <summary>Maps API keys and ACLs to and from the protobuf messages that gRPC and REST share.</summary>
 internal static class AccessMapping
 {
     public static V1.ApiKey ToWire(AccessKey key)
@@ -98,7 +98,7 @@ internal static class AccessMapping
         ? kind
         : new Error(ErrorCode.InvalidArgument, $"'{name}' is not a valid resource type; use topic, group, transaction, schema, cluster or any");
 
-    /// <summary>Only the names, in any letter case; not the numbers that <see cref="Enum.TryParse{T}(string, out T)"/> takes too.</summary>
+    /// <summary>Parses an enum name, ignoring case. Unlike <see cref="Enum.TryParse{T}(string, out T)"/>, rejects numbers.</summary>
     private static bool TryParse<T>(string name, out T value)
         where T : struct, Enum => Enum.TryParse(name, ignoreCase: true, out value) && string.Equals(name, value.ToString(), StringComparison.OrdinalIgnoreCase);
 }

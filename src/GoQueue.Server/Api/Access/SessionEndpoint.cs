@@ -10,7 +10,7 @@ using GoQueue.Server.Security;
 
 namespace GoQueue.Server.Api.Access;
 
-/// <summary><c>GET /v1/session</c>: who the caller is and what it may do, so that a page offers nothing else.</summary>
+/// <summary><c>GET /v1/session</c>: the caller's identity and permissions, so that the console offers only allowed actions.</summary>
 internal sealed class SessionEndpoint(AccessGate gate, ServerOptions options)
 {
     public Task HandleAsync(HttpContext context)
@@ -33,7 +33,7 @@ internal sealed class SessionEndpoint(AccessGate gate, ServerOptions options)
     }
 }
 
-/// <summary>Answer of GET /v1/session.</summary>
+/// <summary>The response of GET /v1/session.</summary>
 internal sealed record SessionAnswer
 {
     [Description("The responding node.")]

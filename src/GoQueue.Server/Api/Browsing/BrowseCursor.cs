@@ -4,7 +4,7 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Server.Api.Browsing;
 
-/// <summary>Where each partition is gone on with: what one page answers and the next request gives back. A text of base64url.</summary>
+/// <summary>Encodes the resume offsets of all partitions as a base64url pagination cursor.</summary>
 internal static class BrowseCursor
 {
     private const byte Version = 1;
@@ -26,7 +26,10 @@ internal static class BrowseCursor
         return Base64Url.EncodeToString(bytes.AsSpan(0, length));
     }
 
-    /// <summary>A position for each partition, none for one that was not read yet. Codes: InvalidArgument when it is of another question.</summary>
+    /// <summary>
+    /// Returns one offset per partition; none for a partition that was not read yet. Codes: InvalidArgument if the cursor belongs to
+    /// another query.
+    /// </summary>
     public static Result<Offset[]> Read(string text, TopicId topic, bool isNewestFirst, int partitions)
     {
         Error other = new(ErrorCode.InvalidArgument,

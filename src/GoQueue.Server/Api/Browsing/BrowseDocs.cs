@@ -3,7 +3,7 @@ using static GoQueue.Server.Protocols.OpenApi.CommonDocs;
 
 namespace GoQueue.Server.Api.Browsing;
 
-/// <summary>The description of what people look at: topics in short, messages over partitions, and who is asking.</summary>
+/// <summary>OpenAPI descriptions of the topic statistics, message browsing and session endpoints.</summary>
 internal static class BrowseDocs
 {
     private const string Reading = "Reading";

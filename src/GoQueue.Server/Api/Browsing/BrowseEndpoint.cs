@@ -9,7 +9,7 @@ using GoQueue.Server.Security.Tenants;
 
 namespace GoQueue.Server.Api.Browsing;
 
-/// <summary><c>GET /v1/topics/{topic}/messages</c>: what is in a topic, for people.</summary>
+/// <summary><c>GET /v1/topics/{topic}/messages</c>: interactive browsing and search.</summary>
 internal sealed class BrowseEndpoint(RestContext rest, TopicBrowser browser)
 {
     public async Task HandleAsync(HttpContext context)
@@ -59,7 +59,7 @@ internal sealed class BrowseEndpoint(RestContext rest, TopicBrowser browser)
     }
 }
 
-/// <summary>Answer of GET /v1/topics/{topic}/messages.</summary>
+/// <summary>The response of GET /v1/topics/{topic}/messages.</summary>
 internal sealed record BrowseAnswer
 {
     [Description("The messages found within the time budget, in timestamp order.")]
@@ -79,7 +79,7 @@ internal sealed record BrowseAnswer
     public required IReadOnlyList<UnreadPartitionAnswer> Unread { get; init; }
 }
 
-/// <summary>A message with the beginning of its value.</summary>
+/// <summary>A message with a possibly truncated value.</summary>
 internal sealed record BrowsedMessageAnswer : MessageAnswer
 {
     [Description("Size of the complete value in bytes.")]

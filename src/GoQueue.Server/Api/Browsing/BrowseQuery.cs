@@ -5,7 +5,7 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Browsing;
 
-/// <summary>Where in a topic somebody looks, for what, and how long.</summary>
+/// <summary>The start position, filter and time budget of a topic search.</summary>
 internal sealed record BrowseQuery
 {
     public const int UsualLimit = 50;
@@ -15,7 +15,7 @@ internal sealed record BrowseQuery
     public const int UsualBudget = 2000;
     public const int MaxBudget = 10_000;
 
-    /// <summary>Of all values in one answer.</summary>
+    /// <summary>The maximum total size of the values in one response.</summary>
     private const int MaxAnswerBytes = 8 << 20;
 
     private static readonly string[] Known = ["order", "partition", "offset", "fromTime", "key", "header", "text", "limit", "valueLimit", "budgetMs", "cursor", "isolation"];
@@ -78,7 +78,7 @@ internal sealed record BrowseQuery
         return query.Error is { } error ? error : browse;
     }
 
-    /// <summary>The same bounds; 0 and what is absent stand for the usual.</summary>
+    /// <summary>Builds a query from a gRPC request, with the same limits as REST. Zero or absent fields use the defaults.</summary>
     public static Result<BrowseQuery> Of(V1.SearchMessagesRequest request)
     {
         int valueLimit = request.HasValueLimit ? request.ValueLimit : UsualValueLimit;

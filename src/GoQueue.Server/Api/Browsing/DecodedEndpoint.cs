@@ -13,10 +13,10 @@ using GoQueue.Server.Runtime;
 
 namespace GoQueue.Server.Api.Browsing;
 
-/// <summary><c>GET .../messages/{offset}/decoded</c>: a value in Avro, Protobuf or JSON as its schema reads it.</summary>
+/// <summary><c>GET .../messages/{offset}/decoded</c>: decodes an Avro, Protobuf or JSON value with its schema.</summary>
 internal sealed class DecodedEndpoint(RestContext rest, BrokerPorts broker)
 {
-    /// <summary>A zero and the id of the schema, as serialisers of schema registries begin a value.</summary>
+    /// <summary>The size of the prefix that schema registry serializers write: a zero byte and the schema ID.</summary>
     private const int FrameLength = 5;
 
     private static readonly string[] Known = ["valueLimit"];
@@ -80,7 +80,7 @@ internal sealed class DecodedEndpoint(RestContext rest, BrokerPorts broker)
             : found;
     }
 
-    /// <param name="Payload">Null when it names no schema.</param>
+    /// <param name="Payload">Null if the record has no schema ID.</param>
     private readonly record struct Coded(int Schema, byte[]? Payload, bool IsFramed)
     {
         public static Coded Of(Record record)
@@ -97,7 +97,7 @@ internal sealed class DecodedEndpoint(RestContext rest, BrokerPorts broker)
     }
 }
 
-/// <summary>Answer of GET .../messages/{offset}/decoded.</summary>
+/// <summary>The response of GET .../messages/{offset}/decoded.</summary>
 internal sealed record DecodedAnswer
 {
     public required int SchemaId { get; init; }

@@ -6,7 +6,7 @@ using GoQueue.Server.Protocols.Rest;
 
 namespace GoQueue.Server.Api.Browsing;
 
-/// <summary>Messages as objects of JSON, with the beginnings of their values.</summary>
+/// <summary>Serializes messages as JSON objects with truncated values.</summary>
 internal sealed class JsonMessages : IDisposable
 {
     private readonly Lock writing = new();
@@ -20,7 +20,7 @@ internal sealed class JsonMessages : IDisposable
         fields = new MessageFields(json) { ValueLimit = valueLimit };
     }
 
-    /// <summary>Any thread.</summary>
+    /// <summary>Serializes one record. Thread-safe.</summary>
     public byte[] Write(int partition, in Record record, PriorityLane lane)
     {
         lock (writing)

@@ -3,7 +3,7 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Server.Api.Browsing;
 
-/// <summary>Which messages somebody looks for; everything that is given has to hold. Compared byte by byte, so upper and lower case differ.</summary>
+/// <summary>A message search filter. All given conditions must match. Comparison is bytewise and therefore case-sensitive.</summary>
 internal sealed record MessageFilter
 {
     private byte[]? Key { get; init; }
@@ -14,9 +14,9 @@ internal sealed record MessageFilter
 
     private byte[]? Part { get; init; }
 
-    /// <param name="key">The whole key.</param>
+    /// <param name="key">The exact key.</param>
     /// <param name="header">The name of a header, or <c>name=value</c>.</param>
-    /// <param name="text">What is somewhere in the value.</param>
+    /// <param name="text">A substring of the value.</param>
     public static MessageFilter Of(byte[]? key, string? header, byte[]? text)
     {
         int equals = header?.IndexOf('=', StringComparison.Ordinal) ?? -1;

@@ -3,10 +3,12 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Server.Api.Browsing;
 
-/// <summary>Takes the messages that fit out of stored batches, in the form in which they are answered.</summary>
+/// <summary>Extracts matching messages from stored batches and serializes them for the response.</summary>
 internal sealed class MessageScan(MessageFilter filter, MessageForm form, UnixMillis now, bool isCompacted)
 {
-    /// <summary>Adds what fits within <c>[from, upTo)</c>, in offset order. A batch that cannot be decoded is passed over: who reads the partition is told of it. Any thread.</summary>
+    /// <summary>
+    /// Adds the matches in <c>[from, upTo)</c> in offset order. Skips corrupt batches, which ordinary reads report. Thread-safe.
+    /// </summary>
     public void Collect(ReadOnlySpan<byte> batches, int partition, Offset from, Offset upTo, List<FoundMessage> found)
     {
         foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(batches))
@@ -29,8 +31,8 @@ internal sealed class MessageScan(MessageFilter filter, MessageForm form, UnixMi
     }
 }
 
-/// <summary>A message as it is answered.</summary>
+/// <summary>Serializes a message for the response.</summary>
 internal delegate byte[] MessageForm(int partition, in Record record, PriorityLane lane);
 
-/// <param name="Content">As the <see cref="MessageForm"/> has made it.</param>
+/// <param name="Content">The output of the <see cref="MessageForm"/>.</param>
 internal sealed record FoundMessage(Offset Offset, UnixMillis Timestamp, byte[] Content);

@@ -10,7 +10,7 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Browsing;
 
-/// <summary><c>SearchMessages</c>: the search of the REST interface in messages of the protocol.</summary>
+/// <summary>Implements <c>SearchMessages</c>, the gRPC form of the REST message search.</summary>
 internal sealed class MessageSearch(ITopicRequests topics, TopicBrowser browser, QuotaGate quotas)
 {
     public async ValueTask<Result<V1.SearchMessagesResponse>> AnswerAsync(V1.SearchMessagesRequest request, HttpContext http, CancellationToken cancellationToken)
@@ -29,7 +29,7 @@ internal sealed class MessageSearch(ITopicRequests topics, TopicBrowser browser,
         return answer;
     }
 
-    /// <summary>As the first field of the answer.</summary>
+    /// <summary>Encodes a record as field 1 of the response.</summary>
     private static byte[] Write(int partition, in Record record, PriorityLane lane, int valueLimit)
     {
         using MessageBuffer buffer = new();

@@ -4,13 +4,13 @@ using GoQueue.Core;
 namespace GoQueue.Server.Api.Browsing;
 
 /// <summary>
-/// Goes through a partition in one direction, a stretch of offsets at a time, and keeps what it finds until somebody takes it. Logs are read forward only, so backward each stretch is read from its
-/// start; stretches grow as long as they are cheap.
+/// Scans a partition forward or backward, one offset range at a time, and buffers the matches. Logs can be read only forward, so a backward
+/// scan reads each range from its start. Ranges grow while they are cheap to read.
 /// </summary>
-/// <param name="partition">Which one.</param>
-/// <param name="begin">Backward: the offset behind the first one to look at.</param>
-/// <param name="first">The oldest offset to look at.</param>
-/// <param name="end">The offset behind the newest one.</param>
+/// <param name="partition">The partition to scan.</param>
+/// <param name="begin">The start offset; exclusive when scanning backward.</param>
+/// <param name="first">The lowest offset to scan.</param>
+/// <param name="end">The exclusive upper bound of the scan.</param>
 internal sealed class PartitionWalk(TopicPartition partition, Offset begin, Offset first, Offset end, bool isBackward)
 {
     private const int MaxStretch = 1 << 14;
@@ -23,26 +23,26 @@ internal sealed class PartitionWalk(TopicPartition partition, Offset begin, Offs
 
     public PartitionIndex Index => partition.Partition;
 
-    /// <summary>Why it cannot go on for now.</summary>
+    /// <summary>The error that interrupted the scan, if any.</summary>
     public Error? Failure { get; set; }
 
-    /// <summary>Everything was looked at. What was found may still be here.</summary>
+    /// <summary>Whether the whole range was scanned. Matches may still be buffered.</summary>
     public bool IsOver => isBackward ? position <= first : position >= end;
 
     public bool NeedsMore => found.Count == 0 && !IsOver && Failure is null;
 
     public FoundMessage? Next => found.TryPeek(out FoundMessage? next) ? next : null;
 
-    /// <summary>Where another walk goes on, so that nothing is taken twice and nothing is left out.</summary>
+    /// <summary>The offset at which a later scan resumes without duplicates or gaps.</summary>
     public Offset Cursor => found.TryPeek(out FoundMessage? next) ? isBackward ? next.Offset.Next : next.Offset : position;
 
-    /// <summary>Offsets from the cursor on.</summary>
+    /// <summary>The number of offsets remaining from the cursor.</summary>
     public long Left => Math.Max(0, isBackward ? Cursor - first : end - Cursor);
 
     public FoundMessage Take() => found.Dequeue();
 
-    /// <summary>Looks at one more stretch.</summary>
-    /// <param name="keep">So many messages are kept at most; a later stretch finds the others again.</param>
+    /// <summary>Scans the next range.</summary>
+    /// <param name="keep">The maximum number of matches to buffer. A later range finds the rest again.</param>
     public async ValueTask AdvanceAsync(IPartitionRequests partitions, MessageScan scan, int keep, bool mayReadUncommitted, CancellationToken cancellationToken)
     {
         Offset from = isBackward ? Offset.Max(first, position + -stretch) : position;
@@ -56,7 +56,7 @@ internal sealed class PartitionWalk(TopicPartition partition, Offset begin, Offs
             {
                 if (read.Error.Code == ErrorCode.OffsetOutOfRange && read.LogStartOffset > at)
                 {
-                    at = read.LogStartOffset; // retention was quicker
+                    at = read.LogStartOffset; // retention deleted the offset meanwhile
                     continue;
                 }
 
@@ -72,7 +72,7 @@ internal sealed class PartitionWalk(TopicPartition partition, Offset begin, Offs
 
             if (read.NextOffset <= at)
             {
-                break; // nothing is readable behind it
+                break; // no more readable data
             }
 
             at = read.NextOffset;

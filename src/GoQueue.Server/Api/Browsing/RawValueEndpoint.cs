@@ -43,7 +43,7 @@ internal sealed class RawValueEndpoint(RestContext rest)
 
         await rest.Quotas.HaveReadAsync(context, value.Length);
         HttpResponse response = context.Response;
-        response.ContentType = "application/octet-stream"; // whatever a producer wrote, no browser shows it as a page
+        response.ContentType = "application/octet-stream"; // prevents browsers from rendering producer data as a page
         response.Headers.ContentDisposition = $"attachment; filename=\"{context.Shown(target.Topic.Name)}-{target.Partition.Partition.Value}-{offset}.bin\"";
         response.Headers.CacheControl = "no-store";
         response.ContentLength = value.Length;

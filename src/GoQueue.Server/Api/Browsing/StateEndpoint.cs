@@ -15,7 +15,9 @@ using GoQueue.Server.Security.Tenants;
 
 namespace GoQueue.Server.Api.Browsing;
 
-/// <summary><c>GET .../messages/{offset}/state</c>: where one message is now, in the log and for each group. What happened to it before is in its trace.</summary>
+/// <summary>
+/// <c>GET .../messages/{offset}/state</c>: a message's current state in the log and in each group. Its history is in its trace.
+/// </summary>
 internal sealed class StateEndpoint(RestContext rest, BrokerPorts broker)
 {
     private const int MostGroups = 200;
@@ -81,12 +83,12 @@ internal sealed class StateEndpoint(RestContext rest, BrokerPorts broker)
             return expired > 0 ? state with { State = "expired", ExpiredAt = expired } : state with { State = "readable" };
         }
 
-        // Below the last stable offset, only messages of aborted transactions are kept from readers of committed ones.
+        // Below the last stable offset, only aborted messages are hidden from read-committed consumers.
         using FetchResult all = await rest.Partitions.FetchAsync(new FetchRequest(partition, offset, 1, TimeSpan.Zero) { MayReadUncommitted = true }, cancellationToken);
         return !all.IsOk ? all.Error : StoredRecord.TryLook(all, offset, static (_, _) => true, out _) ? state with { State = "aborted" } : state;
     }
 
-    /// <summary>Of the groups that have read in this partition.</summary>
+    /// <summary>Returns the message's state in each group that has read this partition.</summary>
     private async Task<IReadOnlyList<MessageInGroup>> GroupsAsync(HttpContext context, TopicPartition partition, Offset offset)
     {
         if (!(await broker.Api.Groups.ListAsync(context.RequestAborted)).TryGet(out IReadOnlyList<GroupSummary>? all, out _))
@@ -117,7 +119,7 @@ internal sealed class StateEndpoint(RestContext rest, BrokerPorts broker)
     }
 }
 
-/// <summary>Answer of GET .../messages/{offset}/state.</summary>
+/// <summary>The response of GET .../messages/{offset}/state.</summary>
 internal sealed record MessageStateAnswer
 {
     [Description(
@@ -138,7 +140,7 @@ internal sealed record MessageStateAnswer
     public required IReadOnlyList<MessageInGroup> Groups { get; init; }
 }
 
-/// <summary>Where a message is for one group.</summary>
+/// <summary>The state of a message in one group.</summary>
 internal sealed record MessageInGroup
 {
     public required string Group { get; init; }

@@ -9,7 +9,7 @@ internal static class StoredRecord
 {
     public delegate T Look<out T>(Record record, PriorityLane lane);
 
-    /// <summary>What <paramref name="look"/> says of the message at the offset; false when there is none, as in a gap or where the broker keeps its own records.</summary>
+    /// <summary>Applies <paramref name="look"/> to the message at an offset. Returns false for a gap or an internal record.</summary>
     public static bool TryLook<T>(FetchResult read, Offset offset, Look<T> look, out T? found)
     {
         foreach (BufferSlice slice in read.Slices)

@@ -7,21 +7,21 @@ using GoQueue.Server.Protocols.Rest;
 namespace GoQueue.Server.Api.Browsing;
 
 /// <summary>
-/// Looks into topics for people, over REST and gRPC. All partitions are read side by side and their messages come in order of time; a search ends when its time is over, says how much it has seen, and
-/// goes on from there.
+/// Browses and searches topics for REST and gRPC. Reads partitions concurrently and merges their messages by timestamp. When the time
+/// budget runs out, a search returns its progress and a cursor.
 /// </summary>
 internal sealed class TopicBrowser(IPartitionRoutes partitions, TimeProvider time)
 {
-    /// <summary>Read together; their positions have to fit into the address of the next page.</summary>
+    /// <summary>The maximum partitions per search. Their offsets must fit into the next page's URL.</summary>
     private const int MostPartitions = 256;
 
     private const int AtOnce = 16;
 
-    /// <summary>For an answer that is on its way when the time of the search is over.</summary>
+    /// <summary>Extra time for fetches that are in flight when the budget runs out.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
 
     /// <summary>Codes: InvalidArgument, UnknownPartition.</summary>
-    /// <param name="form">How messages are kept until they are answered. Any thread.</param>
+    /// <param name="form">Serializes the matches. Must be thread-safe.</param>
     public async ValueTask<Result<Browsed>> BrowseAsync(TopicImage topic, BrowseQuery query, MessageForm form, CancellationToken cancellationToken)
     {
         if (!PartitionsOf(topic, query).TryGet(out IReadOnlyList<PartitionImage>? asked, out Error error))
@@ -93,7 +93,7 @@ internal sealed class TopicBrowser(IPartitionRoutes partitions, TimeProvider tim
             failure = new Error(ErrorCode.Timeout, "the partition leader did not respond in time");
         }
 
-        Offset kept = begun ?? Offset.None; // the next page begins there as if it were the first
+        Offset kept = begun ?? Offset.None; // the next page starts this partition as the first page would
         return new PartitionWalk(partition, kept, kept, kept, query.IsNewestFirst) { Failure = failure };
     }
 
@@ -104,7 +104,7 @@ internal sealed class TopicBrowser(IPartitionRoutes partitions, TimeProvider tim
         List<FoundMessage> page = [];
         while (page.Count < query.Limit)
         {
-            // Only when each partition shows its next message is it known which is the next of all.
+            // The merge needs the next match of every partition.
             while (walks.Any(static walk => walk.NeedsMore) && time.GetElapsedTime(started) < query.Budget && !end.IsCancellationRequested)
             {
                 await Parallel.ForEachAsync(walks.Where(static walk => walk.NeedsMore), new ParallelOptions { MaxDegreeOfParallelism = AtOnce }, (walk, _) => AdvanceAsync(walk, scan, keep, query, end));

@@ -5,7 +5,10 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Cluster;
 
-/// <summary>Pages of partitions. The token names the last partition of the page before, so that topics that come and go in between neither hide nor repeat others.</summary>
+/// <summary>
+/// Paginated partition listing. The page token names the previous page's last partition, so concurrent topic changes do not cause skipped
+/// or duplicate entries.
+/// </summary>
 internal sealed partial class ClusterAdmin
 {
     private const int DefaultPage = 1000;

@@ -8,7 +8,7 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Cluster;
 
-/// <summary>Moving replicas: plan, begin, look, bound, turn back.</summary>
+/// <summary>Plans, starts, describes, throttles and cancels replica reassignments.</summary>
 internal sealed partial class ClusterAdmin
 {
     public Result<V1.PlanReassignmentResponse> Plan(V1.PlanReassignmentRequest request)
@@ -59,11 +59,11 @@ internal sealed partial class ClusterAdmin
 
     private async ValueTask<V1.Reassignment?> ToWireAsync(Planned<ReassignmentProgress> ran, CancellationToken cancellationToken) => ran.Answer is { } progress ? await ToWireAsync(progress, cancellationToken) : null;
 
-    /// <summary>With what the leaders say of the data that is still to move.</summary>
+    /// <summary>Converts the progress, adding the remaining data that the leaders report.</summary>
     private async ValueTask<V1.Reassignment> ToWireAsync(ReassignmentProgress progress, CancellationToken cancellationToken) =>
         ClusterMapping.ToWire(broker.IfOpen?.CatchUps is { } leaders ? await leaders.AskLeadersAsync(progress, cancellationToken) : progress);
 
-    /// <summary>A partition that has the replicas wanted already is no reason to refuse: who repeats a request gets the same answer.</summary>
+    /// <summary>Rejects a stale plan. A partition that already has the requested replicas is accepted, so retries are idempotent.</summary>
     private Error StaleIn(V1.StartReassignmentRequest request)
     {
         foreach (V1.ReplicaMove move in request.AsPlanned ? request.Moves : [])

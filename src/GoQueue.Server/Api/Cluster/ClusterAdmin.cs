@@ -11,8 +11,8 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Api.Cluster;
 
 /// <summary>
-/// Administration of the cluster in the messages of the protocol. gRPC and REST both call these methods, so there is one meaning and one shape of each
-/// operation; this class only translates between them and the broker's port.
+/// Cluster administration for both gRPC and REST, so each operation has one behaviour and shape. Only translates between protobuf messages
+/// and the broker's interface.
 /// </summary>
 internal sealed partial class ClusterAdmin(
     BrokerPorts broker, ActPlans plans, NodeShortages shortages, TroubleTimes times, NodeSurvey survey, PeerPortGuard peerPort)
@@ -48,7 +48,7 @@ internal sealed partial class ClusterAdmin(
         return response;
     }
 
-    /// <summary>Of the cluster, and of this node.</summary>
+    /// <summary>Returns the health of the cluster and of this node.</summary>
     public async ValueTask<Result<V1.GetClusterHealthResponse>> GetHealthAsync(V1.GetClusterHealthRequest request, CancellationToken cancellationToken)
     {
         if (!Find(out IClusterRequests? cluster, out Error error))

@@ -4,7 +4,7 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Cluster;
 
-/// <summary>The description of everything below <c>/v1/admin</c>.</summary>
+/// <summary>OpenAPI descriptions of the cluster endpoints under <c>/v1/admin</c>.</summary>
 internal static class ClusterDocs
 {
     private const string Tag = "Cluster";

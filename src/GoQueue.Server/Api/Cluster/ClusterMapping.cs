@@ -14,7 +14,7 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Cluster;
 
-/// <summary>From what the broker says of the cluster to the messages of the protocol.</summary>
+/// <summary>Maps the broker's cluster information to protobuf messages.</summary>
 internal static class ClusterMapping
 {
     public static V1.Quorum ToWire(QuorumStatus status, MetadataImage image)
@@ -181,7 +181,9 @@ internal static class ClusterMapping
         return wire;
     }
 
-    /// <summary>The quorum keeps the address at which a member joined; where it is now says its registration.</summary>
+    /// <summary>
+    /// Prefers the address in the broker registration, because the quorum stores only the address at which the member joined.
+    /// </summary>
     private static V1.QuorumMember ToWire(QuorumMemberStatus status, MetadataImage image)
     {
         Endpoint joined = new(status.Member.Host, status.Member.Port);

@@ -2,7 +2,7 @@ using GoQueue.Broker.Controller;
 
 namespace GoQueue.Server.Api.Cluster;
 
-/// <summary>What is wrong with the cluster in sentences that say what it means and what to do.</summary>
+/// <summary>Describes cluster health problems with their impact and remedy.</summary>
 internal static class HealthProblems
 {
     public static IEnumerable<string> Of(ClusterHealth health)

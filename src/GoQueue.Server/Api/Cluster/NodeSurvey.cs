@@ -7,10 +7,13 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Cluster;
 
-/// <summary>What only a node itself knows: its version and its disk. Every node answers the others, in the fields of <see cref="V1.Broker"/>; those that do not answer, older ones among them, leave theirs out.</summary>
+/// <summary>
+/// Collects each node's version and disk usage as fields of <see cref="V1.Broker"/>. The fields stay unset for nodes that do not respond,
+/// including older versions.
+/// </summary>
 internal sealed class NodeSurvey(ServerOptions options)
 {
-    /// <summary>Lists are looked at most when a node is gone.</summary>
+    /// <summary>A short timeout, because operators list nodes most often when one is down.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
     private IPeerTransport? peers;
@@ -21,7 +24,7 @@ internal sealed class NodeSurvey(ServerOptions options)
         transport.OnCall(PeerMessageKind.NodeFigures, (_, _) => new(new PeerReply(SharedBuffer.CopyOf(Here().ToByteArray()))));
     }
 
-    /// <summary>Completes what is known of the nodes that are there, all at once.</summary>
+    /// <summary>Queries all unfenced nodes concurrently and fills in their fields.</summary>
     public Task CompleteAsync(IEnumerable<V1.Broker> brokers, CancellationToken cancellationToken) => Task.WhenAll(brokers.Where(static broker => broker.State != V1.BrokerState.Fenced).Select(async broker =>
     {
         if (broker.Node == options.NodeId.Value)

@@ -7,17 +7,22 @@ using GoQueue.Server.Runtime;
 
 namespace GoQueue.Server.Api.Cluster;
 
-/// <summary>How much a partition holds and when it was used, from the ordinary answers of its leader. Any thread. Codes: those of <see cref="IPartitionRequests"/>.</summary>
+/// <summary>
+/// Computes a partition's size and activity from ordinary requests to its leader. Thread-safe. Codes: those of
+/// <see cref="IPartitionRequests"/>.
+/// </summary>
 internal sealed class PartitionFigures(BrokerPorts broker, IPartitionRoutes partitions)
 {
-    /// <summary>Batches whose times are kept, so that the ends of a log are read once for as long as they stay where they are.</summary>
+    /// <summary>
+    /// The capacity of the batch timestamp cache, which avoids rereading a log's first and last batch while they are unchanged.
+    /// </summary>
     private const int MostRemembered = 40_000;
 
     private readonly ConcurrentDictionary<(TopicPartition Partition, Offset At), (UnixMillis First, UnixMillis Last)> times = new();
 
     public ValueTask<Result<long>> SizeAsync(TopicPartition partition, CancellationToken cancellationToken) => partitions.SizeAsync(partition, cancellationToken);
 
-    /// <summary>The messages that are kept, and when the first batch was published.</summary>
+    /// <summary>Returns the number of retained messages and the timestamp of the first batch.</summary>
     public async ValueTask<Result<(long Messages, UnixMillis? Oldest)>> CountAsync(TopicPartition partition, CancellationToken cancellationToken)
     {
         if (!(await partitions.OffsetsAsync(partition, cancellationToken)).TryGet(out PartitionOffsets range, out Error error)
@@ -30,7 +35,7 @@ internal sealed class PartitionFigures(BrokerPorts broker, IPartitionRoutes part
         return (messages, oldest);
     }
 
-    /// <summary>Messages from the first one on whose timestamp is not before a time.</summary>
+    /// <summary>Counts the messages starting at the first one with a timestamp at or after the given time.</summary>
     public async ValueTask<Result<long>> CountSinceAsync(TopicPartition partition, UnixMillis since, CancellationToken cancellationToken)
     {
         if (!(await partitions.OffsetForTimeAsync(partition, since, cancellationToken)).TryGet(out Offset first, out Error error))
@@ -49,7 +54,10 @@ internal sealed class PartitionFigures(BrokerPorts broker, IPartitionRoutes part
             ? Math.Max(0, all - before) : error;
     }
 
-    /// <summary>The timestamp of the last batch in milliseconds since 1970; -1 when none is kept. What groups have done stands in the same log, so it counts like a message.</summary>
+    /// <summary>
+    /// Returns the last batch's timestamp in Unix milliseconds, or -1 for an empty log. Group state records are in the same log and also
+    /// count.
+    /// </summary>
     public async ValueTask<Result<long>> LastWrittenAsync(TopicPartition partition, CancellationToken cancellationToken)
     {
         if (!(await partitions.OffsetsAsync(partition, cancellationToken)).TryGet(out PartitionOffsets range, out Error error))
@@ -62,7 +70,7 @@ internal sealed class PartitionFigures(BrokerPorts broker, IPartitionRoutes part
             : error;
     }
 
-    /// <summary>Of the batch that has the offset.</summary>
+    /// <summary>Returns the timestamps of the batch that contains the offset.</summary>
     private async ValueTask<Result<(UnixMillis First, UnixMillis Last)>> TimesAsync(TopicPartition partition, Offset at, CancellationToken cancellationToken)
     {
         if (times.TryGetValue((partition, at), out (UnixMillis First, UnixMillis Last) known))

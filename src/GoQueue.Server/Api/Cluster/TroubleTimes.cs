@@ -9,8 +9,8 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Api.Cluster;
 
 /// <summary>
-/// Since when something is wrong with the cluster: looked at every few seconds, also while nobody asks. Nodes see it at different moments, and forget it when they restart; so who is asked takes the earliest time
-/// that any node knows, and all of them answer the same.
+/// Tracks when each cluster health problem began, by polling every few seconds. Nodes detect problems at different times and lose the times
+/// on restart, so responses use the earliest time that any node knows.
 /// </summary>
 internal sealed class TroubleTimes(BrokerPorts broker, TimeProvider time) : IHostedService, IDisposable
 {
@@ -19,7 +19,7 @@ internal sealed class TroubleTimes(BrokerPorts broker, TimeProvider time) : IHos
 
     private readonly Lock gate = new();
 
-    /// <summary>In the order of <see cref="Note"/>; 0 while nothing is wrong with that.</summary>
+    /// <summary>The start time of each problem, in the order used by <see cref="Note"/>; 0 if absent.</summary>
     private readonly long[] since = new long[5];
 
     private IPeerTransport? peers;
@@ -45,7 +45,7 @@ internal sealed class TroubleTimes(BrokerPorts broker, TimeProvider time) : IHos
 
     public void Dispose() => timer?.Dispose();
 
-    /// <summary>Writes the times beside what is wrong now.</summary>
+    /// <summary>Adds the start times of the current problems to the response.</summary>
     public async ValueTask FillAsync(IClusterRequests cluster, ClusterHealth health, V1.GetClusterHealthResponse answer, CancellationToken cancellationToken)
     {
         long[] began = Note(health);
@@ -87,7 +87,7 @@ internal sealed class TroubleTimes(BrokerPorts broker, TimeProvider time) : IHos
         }
     }
 
-    /// <summary>What others see and this node does not is no trouble here.</summary>
+    /// <summary>Merges another node's start times. Ignores problems that this node does not see.</summary>
     private void Learn(ReadOnlySpan<byte> seen)
     {
         FieldReader from = new(seen);

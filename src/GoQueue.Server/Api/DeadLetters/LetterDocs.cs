@@ -3,7 +3,7 @@ using static GoQueue.Server.Protocols.OpenApi.CommonDocs;
 
 namespace GoQueue.Server.Api.DeadLetters;
 
-/// <summary>The description of dead letters.</summary>
+/// <summary>OpenAPI descriptions of the dead-letter endpoints.</summary>
 internal static class LetterDocs
 {
     private const string Tag = "Queues";

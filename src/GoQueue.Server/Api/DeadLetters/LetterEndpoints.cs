@@ -11,13 +11,16 @@ using GoQueue.Server.Security.Tenants;
 
 namespace GoQueue.Server.Api.DeadLetters;
 
-/// <summary><c>/v1/dead-letters</c>: which topics have messages that were given up, and why. What was sent again counts no more: the group of a dead-letter topic's own name is done with it.</summary>
+/// <summary>
+/// <c>/v1/dead-letters</c>: lists dead-lettered messages by topic and reason. Redriven messages are excluded, because the group named after
+/// the dead-letter topic has acknowledged them.
+/// </summary>
 internal sealed class LetterEndpoints(RestContext rest, BrokerPorts broker)
 {
     private const int MostTopics = 500;
     private const int MostReasons = 200;
 
-    /// <summary>Topics that are asked about at one time.</summary>
+    /// <summary>The number of topics queried concurrently.</summary>
     private const int AtOnce = 16;
 
     private static readonly string[] ReasonParameters = ["budgetMs"];
@@ -37,7 +40,7 @@ internal sealed class LetterEndpoints(RestContext rest, BrokerPorts broker)
         await AnswerAsync(context, new LetterListAnswer { Topics = [.. topics.OfType<LetterTopic>()] }, DeadLetterJson.Strict.LetterListAnswer);
     }
 
-    /// <summary>Reads through the letters that are not done, as long as it may.</summary>
+    /// <summary>Groups the pending dead-lettered messages by reason, within a time budget.</summary>
     public async Task ReasonsAsync(HttpContext context)
     {
         QueryReader query = new(context.Request.Query, ReasonParameters);
@@ -78,7 +81,8 @@ internal sealed class LetterEndpoints(RestContext rest, BrokerPorts broker)
         (string, string, string?) key = (LetterScan.Shorten(said.Reason), said.Group, said.Source);
         if (!reasons.TryGetValue(key, out LetterReason? reason))
         {
-            key = reasons.Count < MostReasons ? key : (string.Empty, string.Empty, null); // many texts that differ in a number: the rest together
+            // Merge the reasons beyond the limit, such as texts that differ only in a number.
+            key = reasons.Count < MostReasons ? key : (string.Empty, string.Empty, null);
             reason = reasons.GetValueOrDefault(key) ?? new LetterReason
             {
                 Reason = key.Item1, Group = key.Item2, Source = key.Item3, FirstMs = letter.Timestamp.Value, Example = new LetterPlace { Partition = partition.Value, Offset = letter.Offset.Value },

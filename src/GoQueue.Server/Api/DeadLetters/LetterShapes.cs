@@ -2,13 +2,13 @@ using System.ComponentModel;
 
 namespace GoQueue.Server.Api.DeadLetters;
 
-/// <summary>Answer of GET /v1/dead-letters.</summary>
+/// <summary>The response of GET /v1/dead-letters.</summary>
 internal sealed record LetterListAnswer
 {
     public required IReadOnlyList<LetterTopic> Topics { get; init; }
 }
 
-/// <summary>A topic of dead letters.</summary>
+/// <summary>A dead-letter topic.</summary>
 internal sealed record LetterTopic
 {
     public required string Topic { get; init; }
@@ -20,7 +20,7 @@ internal sealed record LetterTopic
     public long? OldestMs { get; init; }
 }
 
-/// <summary>Answer of GET /v1/dead-letters/{topic}.</summary>
+/// <summary>The response of GET /v1/dead-letters/{topic}.</summary>
 internal sealed record LetterReasonsAnswer
 {
     public required string Topic { get; init; }
@@ -35,7 +35,7 @@ internal sealed record LetterReasonsAnswer
     public required long Left { get; init; }
 }
 
-/// <summary>Letters that were given up for the same reason by the same group.</summary>
+/// <summary>Messages that one group dead-lettered for the same reason.</summary>
 internal sealed record LetterReason
 {
     [Description("Truncated to 500 characters.")]
@@ -55,7 +55,7 @@ internal sealed record LetterReason
     public required LetterPlace Example { get; init; }
 }
 
-/// <summary>Where a letter stands.</summary>
+/// <summary>The partition and offset of a dead-lettered message.</summary>
 internal sealed record LetterPlace
 {
     public required int Partition { get; init; }

@@ -10,8 +10,9 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Api.DeadLetters;
 
 /// <summary>
-/// Redrives in the messages of the protocol; for REST and gRPC alike. Whoever sends letters again reads them as the group of their name and writes to other topics, and needs the right to both. What a
-/// caller may not see there is not. Codes: those of <see cref="IRedriveRequests"/>, PermissionDenied.
+/// Manages redrives for REST and gRPC. A redrive consumes as a group named after the dead-letter topic and publishes to other topics, so
+/// the caller needs both permissions. Redrives that the caller may not see appear not to exist. Codes: those of
+/// <see cref="IRedriveRequests"/>, PermissionDenied.
 /// </summary>
 internal sealed class RedriveAdmin(BrokerPorts broker, AccessGate access)
 {
@@ -56,7 +57,7 @@ internal sealed class RedriveAdmin(BrokerPorts broker, AccessGate access)
     public async ValueTask<Result<V1.RedrivesGetResponse>> GetAsync(V1.RedrivesGetRequest request, HttpContext http, CancellationToken cancellationToken) =>
         (await FindAsync(http, request.Id, cancellationToken)).TryGet(out Redrive? redrive, out Error error) ? new V1.RedrivesGetResponse { Redrive = ToWire(redrive) } : error;
 
-    /// <summary>Those that the caller may not see are taken out of the answer on its way.</summary>
+    /// <summary>Lists all redrives. The response filter later removes those that the caller may not see.</summary>
     public V1.RedrivesListResponse List() => new() { Redrives = { broker.Api.Redrives.List().Select(ToWire) } };
 
     private async ValueTask<Result<V1.Redrive>> ChangeAsync(HttpContext http, long id, Func<long, CancellationToken, ValueTask<Result<Redrive>>> change, CancellationToken cancellationToken)

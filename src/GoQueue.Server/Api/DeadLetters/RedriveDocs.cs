@@ -4,7 +4,7 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.DeadLetters;
 
-/// <summary>The description of <c>/v1/redrives</c>.</summary>
+/// <summary>OpenAPI descriptions of <c>/v1/redrives</c>.</summary>
 internal static class RedriveDocs
 {
     private const string Tag = "Queues";

@@ -6,10 +6,12 @@ using GoQueue.Server.Security.Audit;
 
 namespace GoQueue.Server.Api.DeadLetters;
 
-/// <summary>Puts the end of each redrive on record, where its node wrote it: who planned it may be long gone.</summary>
+/// <summary>
+/// Audits the end of each redrive on the node that finished it, because the originating request may have ended long before.
+/// </summary>
 internal sealed class RedriveRecord(AuditLog audit)
 {
-    /// <summary>Returns at once.</summary>
+    /// <summary>Records the outcome without blocking.</summary>
     public void Ended(Redrive redrive) => _ = WriteAsync(redrive);
 
     private async Task WriteAsync(Redrive redrive)
@@ -24,7 +26,7 @@ internal sealed class RedriveRecord(AuditLog audit)
         }
         catch (ChannelClosedException)
         {
-            // The node is stopping. The redrive itself says how it ended.
+            // The node is stopping. The redrive's own state still has the outcome.
         }
     }
 }

@@ -47,7 +47,7 @@ internal sealed class DelayStatsEndpoint(RestContext rest, BrokerPorts broker)
     }
 }
 
-/// <summary>Answer of GET /v1/delay/stats.</summary>
+/// <summary>The response of GET /v1/delay/stats.</summary>
 internal sealed record DelayStatsAnswer
 {
     [Description("Topics that have or had delayed messages.")]
@@ -77,7 +77,7 @@ internal sealed record TopicDelays
     };
 }
 
-/// <summary>From when messages were due until they were written to be read.</summary>
+/// <summary>The time from when messages were due until they were appended for delivery.</summary>
 internal sealed record DelayLateness
 {
     [Description("Median lateness. Like p99Ms, it is overestimated by at most one eighth.")]

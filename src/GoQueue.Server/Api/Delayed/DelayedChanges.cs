@@ -8,18 +8,21 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Delayed;
 
-/// <summary>Cancels and moves messages that wait for their time, for REST and gRPC alike, or says what would become of which. Codes: those of <see cref="IDelayedRequests"/>, and PreconditionFailed.</summary>
+/// <summary>
+/// Cancels and reschedules delayed messages for REST and gRPC, with dry-run support. Codes: those of <see cref="IDelayedRequests"/>, and
+/// PreconditionFailed.
+/// </summary>
 internal static class DelayedChanges
 {
-    /// <param name="find">The message that is meant.</param>
-    /// <param name="cancel">Cancels what is meant.</param>
+    /// <param name="find">Looks up the target message.</param>
+    /// <param name="cancel">Cancels the target message.</param>
     public static async ValueTask<Result<V1.DelayedCancelResponse>> CancelAsync(V1.IPlannedRequest choice, TopicImage topic, Func<ValueTask<Result<WaitingMessage>>> find, Func<ValueTask<Error>> cancel) =>
         (await ActPlans.RunAsync(choice, () => LookAsync(topic, find, null), cancel)).TryGet(out V1.Plan? plan, out Error error) ? new V1.DelayedCancelResponse { Plan = plan } : error;
 
-    /// <param name="deliverAt">One that has passed means at once, whichever it is, so that plans for now can be done later.</param>
-    /// <param name="now">By the clock that delivers.</param>
-    /// <param name="find">The message that is meant.</param>
-    /// <param name="move">Moves what is meant.</param>
+    /// <param name="deliverAt">The new delivery time. All past times mean "immediately", so such a plan stays valid later.</param>
+    /// <param name="now">The current time on the delivery clock.</param>
+    /// <param name="find">Looks up the target message.</param>
+    /// <param name="move">Reschedules the target message.</param>
     public static async ValueTask<Result<V1.DelayedMoveResponse>> MoveAsync(
         V1.IPlannedRequest choice, TopicImage topic, UnixMillis deliverAt, UnixMillis now, Func<ValueTask<Result<WaitingMessage>>> find, Func<ValueTask<Error>> move) =>
         (await ActPlans.RunAsync(choice, () => LookAsync(topic, find, deliverAt <= now ? "delivered immediately" : DueAt(deliverAt)), move)).TryGet(out V1.Plan? plan, out Error error)

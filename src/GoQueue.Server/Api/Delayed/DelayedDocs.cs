@@ -5,7 +5,7 @@ using static GoQueue.Server.Protocols.OpenApi.CommonDocs;
 
 namespace GoQueue.Server.Api.Delayed;
 
-/// <summary>The description of the endpoints for delayed messages.</summary>
+/// <summary>OpenAPI descriptions of the delayed message endpoints.</summary>
 internal static class DelayedDocs
 {
     private const string Delayed = "Delayed messages";
@@ -80,7 +80,7 @@ internal sealed record DelayedListAnswer
     public required long Count { get; init; }
 }
 
-/// <summary>A message that waits. Offset and timestamp are those of its publishing; it gets others when it is delivered.</summary>
+/// <summary>A pending delayed message. The offset and timestamp are from the publish; delivery assigns new ones.</summary>
 internal sealed record DelayedMessageAnswer : MessageAnswer
 {
     [Description("Milliseconds since 1970.")]

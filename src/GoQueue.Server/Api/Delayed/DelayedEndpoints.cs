@@ -97,7 +97,7 @@ internal sealed class DelayedEndpoints(RestContext rest, DelayedService delayed)
             : throw Refusal.Of(ErrorCode.InvalidArgument, "the offset in the path must be an integer of 0 or more");
     }
 
-    /// <summary>As it will be read, but for its offset and timestamp, which it gets then.</summary>
+    /// <summary>Writes a pending message as consumers will see it, except that delivery assigns a new offset and timestamp.</summary>
     private static void Write(Utf8JsonWriter json, in WaitingMessage message)
     {
         byte[] batch = message.Batch.ToArray();

@@ -61,7 +61,8 @@ internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, G
 
             int partition = request.HasPartition ? request.Partition
                 : message.HasKey ? topic.PartitionOf(message.Key.Span).Value
-                : scheduleKey.Length > 0 ? topic.PartitionOf(Encoding.UTF8.GetBytes(scheduleKey)).Value // where the one that it replaces is
+                // the partition of the replaced message
+                : scheduleKey.Length > 0 ? topic.PartitionOf(Encoding.UTF8.GetBytes(scheduleKey)).Value
                 : id.Length > 0 ? topic.PartitionOf(id).Value
                 : keyless;
             if (!PartitionLookup.IsPartitionOf(topic, partition))
@@ -72,7 +73,7 @@ internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, G
             (UnixMillis dueAt, int start) = (DueAt(request.Messages[i], delaysFrom), batches.Length);
             batches.Write(MessageConversion.Encode(builder, message, topic, now, id));
             messages[i] = (dueAt, start..batches.Length, id.Length > 0 ? IdHash.Of(id) : IdHash.None);
-            (int, int) call = (partition, scheduleKey.Length > 0 && id.Length > 0 ? i : -1); // a repeat must not replace anything
+            (int, int) call = (partition, scheduleKey.Length > 0 && id.Length > 0 ? i : -1); // a duplicate must not replace a message
             if (!together.TryGetValue(call, out List<int>? places))
             {
                 together[call] = places = [];
@@ -81,7 +82,7 @@ internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, G
             places.Add(i);
         }
 
-        request.Messages.Clear(); // several objects each, which would be moved by every collection while the disk is waited for
+        request.Messages.Clear(); // Drop these objects now, or every GC during the disk wait would move them.
 
         IDelayedRequests delayed = (await InAsync(request.Transaction, cancellationToken)).By(http.Caller());
         V1.PublishResult[] results = new V1.PublishResult[messages.Length];

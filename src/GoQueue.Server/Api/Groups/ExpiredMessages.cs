@@ -4,10 +4,10 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Server.Api.Groups;
 
-/// <summary>Tells messages that have outlived their time to live from the others that were leased. Batches without such a time are not decoded.</summary>
+/// <summary>Filters messages with an expired TTL out of a poll result. Batches without a TTL are not decoded.</summary>
 internal static class ExpiredMessages
 {
-    /// <summary>The partition with what still lives; the receipts of the rest are added to <paramref name="expired"/>.</summary>
+    /// <summary>Returns the partition without its expired messages, and adds their receipts to <paramref name="expired"/>.</summary>
     public static PolledPartition TakeOut(PolledPartition partition, UnixMillis now, List<Receipt?> expired)
     {
         HashSet<Offset> over = Find(partition, now);
@@ -58,7 +58,8 @@ internal static class ExpiredMessages
                     continue;
                 }
 
-                using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _); // whoever decodes it tells of damage
+                // Corruption is reported later, when the batch is decoded for the consumer.
+                using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
                 foreach (Record record in reader)
                 {
                     if (RecordTtl.IsExpired(record, now))

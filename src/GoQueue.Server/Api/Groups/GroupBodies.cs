@@ -149,7 +149,7 @@ internal sealed record HeartbeatBody
     public int? WaitMs { get; init; }
 }
 
-/// <summary>A partition by names.</summary>
+/// <summary>A topic name and partition number.</summary>
 internal readonly record struct PartitionBody
 {
     [JsonRequired]
@@ -182,7 +182,7 @@ internal sealed record CommitBody
     public required IReadOnlyList<CommittedBody> Offsets { get; init; }
 }
 
-/// <summary>Where a group goes on in a partition.</summary>
+/// <summary>The offset to commit for a partition.</summary>
 internal readonly record struct CommittedBody
 {
     [JsonRequired]
@@ -227,7 +227,7 @@ internal sealed record ResetOffsetsBody
     public IReadOnlyList<PlannedPosition>? Planned { get; init; }
 }
 
-/// <summary>A partition as a dry run of a reset answered it.</summary>
+/// <summary>One partition's offset change, as returned by the dry run of a reset.</summary>
 internal sealed record PlannedPosition
 {
     [JsonRequired]

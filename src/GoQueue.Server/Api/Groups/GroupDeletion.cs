@@ -10,7 +10,10 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Groups;
 
-/// <summary>Deleting groups, for REST and gRPC alike, and a look at the places that would be forgotten. Codes: InvalidGroupName, UnknownGroup, GroupNotEmpty, PreconditionFailed, MetadataUnavailable.</summary>
+/// <summary>
+/// Deletes groups for REST and gRPC. A dry run lists the committed offsets that would be lost. Codes: InvalidGroupName, UnknownGroup,
+/// GroupNotEmpty, PreconditionFailed, MetadataUnavailable.
+/// </summary>
 internal sealed class GroupDeletion(BrokerPorts broker, AccessGate access)
 {
     public async ValueTask<Result<V1.GroupsDeleteResponse>> DeleteAsync(V1.GroupsDeleteRequest request, HttpContext http, CancellationToken cancellationToken) =>

@@ -4,7 +4,7 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Groups;
 
-/// <summary>The description of everything below <c>/v1/groups</c>.</summary>
+/// <summary>OpenAPI descriptions of the endpoints under <c>/v1/groups</c>.</summary>
 internal static class GroupDocs
 {
     private const string Queues = "Queues";

@@ -10,7 +10,7 @@ internal sealed class GroupEndpoints(RestContext rest, BrokerPorts broker, Group
 {
     public async Task ListAsync(HttpContext context)
     {
-        // Whatever else stands in the query was always ignored here.
+        // Unknown query parameters are ignored for backward compatibility.
         QueryReader query = new(context.Request.Query, [.. NamePage.Parameters, .. context.Request.Query.Keys]);
         NamePage page = NamePage.Read(query, usualSize: null);
         if (query.Error is { } mistake)
@@ -29,7 +29,7 @@ internal sealed class GroupEndpoints(RestContext rest, BrokerPorts broker, Group
             return;
         }
 
-        ResetTarget? target = new ResetTarget.Latest(); // not looked at with a plan
+        ResetTarget? target = new ResetTarget.Latest(); // ignored with a plan
         if ((body.Planned is null || body.To is not null || body.Time is not null) && !ResetTargets.Read(body).TryGet(out target, out Error error))
         {
             await Problem.WriteAsync(context, error);

@@ -11,7 +11,10 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Groups;
 
-/// <summary>Between what the broker says of groups and the messages of the protocol, which are the answers of REST too. Partitions go by names outside, by ids inside.</summary>
+/// <summary>
+/// Maps the broker's group types to and from the protobuf messages that gRPC and REST share. The API identifies topics by name, the broker
+/// by ID.
+/// </summary>
 internal sealed class GroupMapping(IMetadataView metadata)
 {
     /// <summary>Address of the caller, shown to operators.</summary>
@@ -29,13 +32,13 @@ internal sealed class GroupMapping(IMetadataView metadata)
         return PartitionLookup.IsPartitionOf(image, partition) ? new TopicPartition(image.Id, new PartitionIndex(partition)) : PartitionLookup.Unknown(image, partition);
     }
 
-    /// <summary>Leaves out partitions that are not there any more: nobody can hold them.</summary>
+    /// <summary>Resolves partitions and skips those that no longer exist, since no member can own them.</summary>
     public IReadOnlyList<TopicPartition> Existing(IEnumerable<(string Topic, int Partition)> partitions) =>
         [.. partitions.Select(one => Find(one.Topic, one.Partition)).Where(static found => found.IsOk).Select(static found => found.Value)];
 
     /// <summary>
-    /// Codes: those of <see cref="Find"/>, InvalidArgument. Positions in topics that were deleted are left out: there is nothing to commit, and a topic made again under the name is another
-    /// one, whose first messages nobody has read.
+    /// Resolves the offsets of a commit. Skips deleted topics: a topic re-created with the same name is a different topic, whose messages
+    /// have not been read. Codes: those of <see cref="Find"/>, InvalidArgument.
     /// </summary>
     public Result<IReadOnlyList<CommittedPosition>> Positions(IEnumerable<(string Topic, string? TopicId, int Partition, long Offset)> offsets)
     {
@@ -123,7 +126,7 @@ internal sealed class GroupMapping(IMetadataView metadata)
         return wire;
     }
 
-    /// <summary>Those that the caller may see.</summary>
+    /// <summary>Returns a page of the groups that the caller may see.</summary>
     public static V1.GroupsListResponse ToWire(HttpContext http, AccessGate access, NamePage page, IReadOnlyList<GroupSummary> groups)
     {
         NamePageContent<GroupSummary> content = page.Of(http, groups.Where(group => access.Shows(http, ResourceKind.Group, group.Group)), static group => group.Group);
@@ -244,7 +247,7 @@ internal sealed class GroupMapping(IMetadataView metadata)
         return wire;
     }
 
-    /// <param name="messages">Of a stretch with nothing but the offset.</param>
+    /// <param name="messages">The group's state for a range that contains only this offset.</param>
     public static V1.GroupsDescribeMessageResponse ToWire(GroupMessages messages, Offset offset)
     {
         if (messages.Start.IsNone || messages.IsDone(offset))
@@ -280,7 +283,7 @@ internal sealed class GroupMapping(IMetadataView metadata)
         _ => V1.GroupState.Empty,
     };
 
-    /// <summary>Partitions of a topic that was deleted meanwhile have no name, and nothing to read.</summary>
+    /// <summary>Adds topic names. Skips partitions of deleted topics, which have no name and no data.</summary>
     private IEnumerable<V1.AssignedPartition> Named(IReadOnlyList<TopicPartition> partitions)
     {
         foreach (TopicPartition partition in partitions)

@@ -7,7 +7,10 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Groups;
 
-/// <summary>Pausing groups and letting them go on, for REST and gRPC alike, or saying how many consumers that concerns. Codes: InvalidGroupName, UnknownGroup, PreconditionFailed, MetadataUnavailable.</summary>
+/// <summary>
+/// Pauses and resumes groups for REST and gRPC. A dry run reports the number of affected consumers. Codes: InvalidGroupName, UnknownGroup,
+/// PreconditionFailed, MetadataUnavailable.
+/// </summary>
 internal static class GroupPause
 {
     public static async ValueTask<Result<V1.GroupsPauseResponse>> ChangeAsync(BrokerPorts broker, V1.GroupsPauseRequest request, CancellationToken cancellationToken) =>

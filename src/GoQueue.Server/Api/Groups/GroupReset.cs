@@ -7,7 +7,9 @@ using GoQueue.Server.Security.Audit;
 
 namespace GoQueue.Server.Api.Groups;
 
-/// <summary>Resets the offsets of a group in the name of the caller, for REST and gRPC alike. Codes: those of <see cref="IGroupRequests.ResetOffsetsAsync"/>.</summary>
+/// <summary>
+/// Resets a group's offsets on behalf of a REST or gRPC caller. Codes: those of <see cref="IGroupRequests.ResetOffsetsAsync"/>.
+/// </summary>
 internal static class GroupReset
 {
     public static async ValueTask<Result<IReadOnlyList<PositionChange>>> RunAsync(BrokerPorts broker, HttpContext http, ResetOffsetsRequest request, CancellationToken cancellationToken)

@@ -37,7 +37,7 @@ internal sealed partial class GroupService
             Member = request.HasMember ? new MemberIdentity(request.Member, request.Epoch) : null,
         };
         PollResult polled = (await leasing.PollAsync(http, poll, cancellationToken)).OrRefuse();
-        http.Response.RegisterForDispose(polled); // the answer refers to its buffers, and is sent after this
+        http.Response.RegisterForDispose(polled); // The response references these buffers and is sent after this method returns.
         return request.Format == V1.SubscribeFormat.Batches ? LeasedAnswer.AsBatches(polled) : LeasedAnswer.AsMessages(polled);
     }
 
@@ -66,7 +66,7 @@ internal sealed partial class GroupService
         return new V1.GroupsSetVisibilityResponse { Results = { await SettleAsync(settle, transaction: null, http, cancellationToken) } };
     }
 
-    /// <exception cref="RpcException">The request as a whole is refused, or everything for one and the same reason.</exception>
+    /// <exception cref="RpcException">The whole request was rejected, or all receipts failed with the same error.</exception>
     private async Task<IEnumerable<V1.SettleResult>> SettleAsync(SettleRequest request, V1.Transaction? transaction, HttpContext http, CancellationToken cancellationToken)
     {
         request = request with { Transaction = await transactions.EnterAsync(transaction, cancellationToken) };
@@ -83,7 +83,9 @@ internal sealed partial class GroupService
             : new V1.SettleResult { Error = (V1.ErrorCode)outcome.Error.Code, Detail = outcome.Error.Detail });
     }
 
-    /// <summary>Those in text first, then the leases. What cannot be one is null, which the broker answers as unknown.</summary>
+    /// <summary>
+    /// Returns the text receipts followed by the leases. A malformed entry becomes null, which the broker reports as an unknown receipt.
+    /// </summary>
     private static List<Receipt?> Receipts(RepeatedField<string> texts, RepeatedField<V1.PartitionLeases> leases)
     {
         List<Receipt?> receipts = [.. texts.Select(static text => Receipt.TryParse(text, out Receipt receipt) ? receipt : (Receipt?)null)];

@@ -93,7 +93,7 @@ internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing le
             V1.GroupsResetOffsetsRequest.ToOneofCase.Start => StartOf(request.Start) == GroupStart.Latest ? new ResetTarget.Latest() : new ResetTarget.Earliest(),
             V1.GroupsResetOffsetsRequest.ToOneofCase.Offset when request.Offset >= 0 => new ResetTarget.ToOffset(new Offset(request.Offset)),
             V1.GroupsResetOffsetsRequest.ToOneofCase.TimeMs when request.TimeMs >= 0 => new ResetTarget.ToTime(new UnixMillis(request.TimeMs)),
-            _ when request.Planned.Count > 0 => new ResetTarget.Latest(), // not looked at
+            _ when request.Planned.Count > 0 => new ResetTarget.Latest(), // ignored
             _ => throw Refusal.Of(ErrorCode.InvalidArgument, "one of start, offset and time_ms is required, and it must not be negative"),
         };
         ResetOffsetsRequest reset = new(request.Group, request.Topic, target, request.DryRun)

@@ -17,7 +17,7 @@ internal sealed record PollAnswer
     public string? Received { get; init; }
 }
 
-/// <summary>A message that is the caller's until the lease is over.</summary>
+/// <summary>A message held by the caller until its lease expires.</summary>
 internal sealed record LeasedMessageAnswer : MessageAnswer
 {
     public required string Topic { get; init; }
@@ -59,7 +59,7 @@ internal sealed record SettleAnswer
     public required int Failed { get; init; }
 }
 
-/// <summary>Without an error it holds.</summary>
+/// <summary>The result for one receipt. The settlement succeeded if there is no error.</summary>
 internal sealed record SettleResultAnswer
 {
     public required string Receipt { get; init; }

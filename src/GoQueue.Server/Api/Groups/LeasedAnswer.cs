@@ -7,10 +7,12 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Groups;
 
-/// <summary>The answer to a poll as a message of the protocol.</summary>
+/// <summary>Builds the protobuf response to a poll.</summary>
 internal static class LeasedAnswer
 {
-    /// <summary>Stored batches with what is leased of them. Nothing is copied: the buffers of the poll have to live until this is sent.</summary>
+    /// <summary>
+    /// Returns stored batches with their leased ranges, without copying. The poll's buffers must stay valid until the response is sent.
+    /// </summary>
     public static V1.GroupsPollResponse AsBatches(PollResult polled)
     {
         V1.GroupsPollResponse answer = new() { Received = polled.Received.ToString() };

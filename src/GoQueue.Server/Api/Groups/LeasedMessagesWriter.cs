@@ -11,7 +11,7 @@ internal sealed class LeasedMessagesWriter(Utf8JsonWriter json, PolledPartition 
     private readonly MessageFields fields = new(json);
     private LeaseCursor leases = new(partition.Leases);
 
-    /// <summary>Writes what the first of the batches has; answers its length.</summary>
+    /// <summary>Writes the leased messages of the first batch and returns the batch's length.</summary>
     public int WriteFirst(ReadOnlySpan<byte> batches)
     {
         RecordBatchSequence run = new(batches);
@@ -23,7 +23,8 @@ internal sealed class LeasedMessagesWriter(Utf8JsonWriter json, PolledPartition 
         RecordBatchHeader header = new(run.Current);
         if (!header.IsControl)
         {
-            // Its records were checked when it was stored. One that cannot be decoded all the same is not handed out, and given up like others that fail.
+            // The batch was validated on append. If it still cannot be decoded, its messages are not delivered and are dead-lettered like
+            // other failures.
             using RecordBatchReader reader = RecordBatchReader.Open(run.Current, RecordReadLimits.Default, out _);
             foreach (Record record in reader)
             {
@@ -47,7 +48,7 @@ internal sealed class LeasedMessagesWriter(Utf8JsonWriter json, PolledPartition 
         json.WriteNumber("attempt"u8, lease.Attempt);
         if (partition.ExpiresAt.IsNone)
         {
-            json.WriteNull("leaseExpiresAt"u8); // of an exclusive member: its own until the partition is another one's
+            json.WriteNull("leaseExpiresAt"u8); // an exclusive member holds the message while it owns the partition
         }
         else
         {

@@ -10,7 +10,7 @@ using GoQueue.Server.Security.Tenants;
 
 namespace GoQueue.Server.Api.Groups;
 
-/// <summary><c>GET /v1/groups/{group}/leases</c>: who works on which messages, and for how long yet.</summary>
+/// <summary><c>GET /v1/groups/{group}/leases</c>: the active leases, with their consumers and remaining time.</summary>
 internal sealed class LeasesEndpoint(RestContext rest, BrokerPorts broker)
 {
     private const int Most = 1000;
@@ -51,14 +51,14 @@ internal sealed class LeasesEndpoint(RestContext rest, BrokerPorts broker)
     }
 }
 
-/// <summary>Answer of GET /v1/groups/{group}/leases.</summary>
+/// <summary>The response of GET /v1/groups/{group}/leases.</summary>
 internal sealed record LeasesAnswer
 {
     [Description("About the first 1000 of each partition.")]
     public required IReadOnlyList<LeaseAnswer> Leases { get; init; }
 }
 
-/// <summary>Neighbouring messages that one consumer works on.</summary>
+/// <summary>Consecutive messages leased to one consumer.</summary>
 internal sealed record LeaseAnswer
 {
     public required string Topic { get; init; }

@@ -11,8 +11,8 @@ using GoQueue.Server.Security.Tenants;
 namespace GoQueue.Server.Api.Groups;
 
 /// <summary>
-/// Leasing and settling messages for the callers of every interface: checks what they ask for, hands out nothing that has outlived its time, and gives back
-/// what a caller that went away would have got.
+/// Leases and settles messages for all protocols. Validates requests, filters out expired messages, and releases the leases of callers that
+/// disconnected.
 /// </summary>
 internal sealed class MessageLeasing(BrokerPorts broker, AccessGate access, QuotaGate quotas, TimeProvider time)
 {
@@ -24,10 +24,10 @@ internal sealed class MessageLeasing(BrokerPorts broker, AccessGate access, Quot
     public static readonly Error NotReceived = new(ErrorCode.InvalidArgument,
         "received is malformed: send the value from the poll response unchanged");
 
-    /// <summary>Polls that find only expired messages before an empty answer lets the caller ask again.</summary>
+    /// <summary>After this many polls that find only expired messages, the caller gets an empty response and polls again.</summary>
     private const int MaxEmptyPolls = 64;
 
-    /// <summary>The caller disposes the result. Codes: InvalidArgument and those of the port.</summary>
+    /// <summary>Leases messages. The caller disposes the result. Codes: InvalidArgument and those of the broker.</summary>
     public async ValueTask<Result<PollResult>> PollAsync(HttpContext http, PollRequest request, CancellationToken callerGone)
     {
         if (await quotas.EnterAsync(http, QuotaResource.ReadRate, 0) is { } exceeded)
@@ -94,9 +94,9 @@ internal sealed class MessageLeasing(BrokerPorts broker, AccessGate access, Quot
         }
     }
 
-    /// <summary>How long messages that are returned rest. Codes: InvalidArgument when both are given.</summary>
-    /// <param name="delayMillis">Null: not given.</param>
-    /// <param name="deliverAt">Null: not given. By this node's clock.</param>
+    /// <summary>Computes the redelivery delay of nacked messages. Codes: InvalidArgument if both a delay and a time are given.</summary>
+    /// <param name="delayMillis">The delay, or null.</param>
+    /// <param name="deliverAt">The delivery time on this node's clock, or null.</param>
     /// <returns>Null for the backoff of the topic.</returns>
     public Result<TimeSpan?> RestOf(long? delayMillis, UnixMillis? deliverAt) =>
         delayMillis is not null && deliverAt is not null ? new Error(ErrorCode.InvalidArgument,
@@ -105,20 +105,22 @@ internal sealed class MessageLeasing(BrokerPorts broker, AccessGate access, Quot
         : delayMillis is { } delay ? TimeSpan.FromMilliseconds(delay)
         : (TimeSpan?)null;
 
-    /// <summary>One outcome for each receipt, in order. Codes: InvalidArgument and those of the port.</summary>
+    /// <summary>Settles messages and returns one outcome per receipt, in order. Codes: InvalidArgument and those of the broker.</summary>
     public ValueTask<Result<IReadOnlyList<SettleOutcome>>> SettleAsync(
         HttpContext http, SettleRequest request, CancellationToken cancellationToken) =>
         (MistakeOf(request) ?? Authorize(http, ref request)) is { } error
             ? new(error)
             : broker.Api.Groups.SettleAsync(request, cancellationToken);
 
-    /// <summary>For a caller that did not get its answer: the messages go to somebody else at once, and it does not count as a failure.</summary>
+    /// <summary>
+    /// Releases the leases of an undelivered response. The messages become available immediately, without counting as a failure.
+    /// </summary>
     public async ValueTask GiveBackAsync(string group, PollResult polled)
     {
         Receipt?[] receipts = [.. polled.Partitions.SelectMany(partition => partition.Leases.Select(lease => (Receipt?)ReceiptOf(partition, lease)))];
         if (receipts.Length > 0)
         {
-            // What cannot be given back now comes back when its lease is over.
+            // If this fails, the messages are redelivered when their leases expire.
             await broker.Api.Groups.SettleAsync(new SettleRequest(group, Settlement.Extend, receipts, TimeSpan.Zero), CancellationToken.None);
         }
     }
@@ -176,9 +178,9 @@ internal sealed class MessageLeasing(BrokerPorts broker, AccessGate access, Quot
             return polled;
         }
 
-        // What cannot be settled now is found expired again when its lease is over.
+        // If this fails, a later poll expires the messages after their leases end.
         await broker.Api.Groups.SettleAsync(new SettleRequest(group, Settlement.Expire, expired), CancellationToken.None);
-        return new PollResult(living) { Received = polled.Received }; // owns the buffers instead
+        return new PollResult(living) { Received = polled.Received }; // takes ownership of the buffers
     }
 
     private static Error? MistakeOf(PollRequest request) =>

@@ -8,13 +8,16 @@ using GoQueue.Server.Security.Tenants;
 
 namespace GoQueue.Server.Api.Groups;
 
-/// <summary><c>POST /v1/groups/{group}/poll</c>: leases messages, waiting for the first when asked to. A caller that does not take its answer leaves no leases.</summary>
+/// <summary>
+/// <c>POST /v1/groups/{group}/poll</c>: leases messages, with optional long polling. The leases are released if the response cannot be
+/// delivered.
+/// </summary>
 internal sealed class PollEndpoint(RestContext rest, MessageLeasing leasing, LongPolls polls)
 {
     private const int DefaultMessages = 10;
     private const int DefaultBytes = 1 << 20;
 
-    /// <summary>Bytes that are written before the caller must have taken those before them; one batch may go beyond.</summary>
+    /// <summary>The number of bytes buffered before waiting for the client to read. One batch may exceed it.</summary>
     private const int FlushBytes = 64 << 10;
 
     public async Task HandleAsync(HttpContext context)
@@ -103,7 +106,7 @@ internal sealed class PollEndpoint(RestContext rest, MessageLeasing leasing, Lon
         }
         catch (OperationCanceledException) when (rest.Node.Draining.IsCancellationRequested && !context.RequestAborted.IsCancellationRequested)
         {
-            return new PollResult([]); // the node stops; the next poll goes to another one
+            return new PollResult([]); // the node is stopping; the next poll goes to another node
         }
         finally
         {
@@ -151,7 +154,7 @@ internal sealed class PollEndpoint(RestContext rest, MessageLeasing leasing, Lon
         await FlushAsync(context);
     }
 
-    /// <summary>Neighbours that were leased together have one receipt more, which settles them all.</summary>
+    /// <summary>Writes an additional receipt for each consecutive leased range, which settles the whole range.</summary>
     private static void WriteRanges(HttpContext context, Utf8JsonWriter json, PollResult polled)
     {
         json.WriteStartArray("ranges"u8);

@@ -10,7 +10,7 @@ using GoQueue.Server.Security.Tenants;
 
 namespace GoQueue.Server.Api.Groups;
 
-/// <summary><c>GET /v1/reliability/stats</c>: what groups have before them, by topic. Asks the leaders of every partition that a group reads.</summary>
+/// <summary><c>GET /v1/reliability/stats</c>: group backlogs by topic. Queries the leader of every partition that a group reads.</summary>
 internal sealed class ReliabilityEndpoint(RestContext rest, BrokerPorts broker)
 {
     public async Task HandleAsync(HttpContext context)
@@ -24,7 +24,8 @@ internal sealed class ReliabilityEndpoint(RestContext rest, BrokerPorts broker)
         SortedDictionary<string, List<GroupReliability>> byTopic = new(StringComparer.Ordinal);
         foreach (GroupSummary summary in all.Where(group => rest.Access.Shows(context, ResourceKind.Group, group.Group)))
         {
-            if ((await broker.Api.Groups.DescribeAsync(summary.Group, context.RequestAborted)).TryGet(out GroupDescription? group, out _)) // else it was deleted meanwhile
+            // Skip groups that were deleted meanwhile.
+            if ((await broker.Api.Groups.DescribeAsync(summary.Group, context.RequestAborted)).TryGet(out GroupDescription? group, out _))
             {
                 foreach (IGrouping<string, GroupPartition> topic in group.Partitions.Where(partition => rest.Access.Shows(context, ResourceKind.Topic, partition.Topic)).GroupBy(static partition => partition.Topic))
                 {
@@ -52,18 +53,18 @@ internal sealed class ReliabilityEndpoint(RestContext rest, BrokerPorts broker)
             context, StatusCodes.Status200OK, new ReliabilityAnswer { Topics = topics }, static (json, in answer) => JsonSerializer.Serialize(json, answer, GroupJson.Strict.ReliabilityAnswer));
     }
 
-    /// <summary>Letters that were not sent again; what cannot be reached now is not counted.</summary>
+    /// <summary>Counts dead-lettered messages that were not redriven. Unreachable partitions are not counted.</summary>
     private async Task<long> CountAsync(string letters, CancellationToken cancellationToken) =>
         (await broker.Api.Groups.DescribeAsync(letters, letters, cancellationToken)).TryGet(out IReadOnlyList<GroupPartition>? places, out _) ? places.Sum(static place => place.Lag) : 0;
 }
 
-/// <summary>Answer of GET /v1/reliability/stats.</summary>
+/// <summary>The response of GET /v1/reliability/stats.</summary>
 internal sealed record ReliabilityAnswer
 {
     public required IReadOnlyList<TopicReliability> Topics { get; init; }
 }
 
-/// <summary>What is under way in a topic.</summary>
+/// <summary>The ready, in-flight and dead-lettered message counts of a topic.</summary>
 internal sealed record TopicReliability
 {
     public required string Topic { get; init; }
@@ -80,7 +81,7 @@ internal sealed record TopicReliability
     public required IReadOnlyList<GroupReliability> Groups { get; init; }
 }
 
-/// <summary>What is under way for one group.</summary>
+/// <summary>The ready and in-flight message counts of a group.</summary>
 internal sealed record GroupReliability
 {
     public required string Group { get; init; }

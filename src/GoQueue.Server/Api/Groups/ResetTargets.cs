@@ -5,7 +5,7 @@ using GoQueue.Core.Text;
 
 namespace GoQueue.Server.Api.Groups;
 
-/// <summary>Reads where a group is to go on: <c>to</c> or <c>time</c>.</summary>
+/// <summary>Parses the target of an offset reset: <c>to</c> or <c>time</c>.</summary>
 internal static class ResetTargets
 {
     public static Result<ResetTarget> Read(ResetOffsetsBody body) => (body.To?.Trim().ToLowerInvariant(), body.Time) switch

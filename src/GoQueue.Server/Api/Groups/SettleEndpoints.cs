@@ -8,8 +8,8 @@ using GoQueue.Server.Protocols.Rest;
 namespace GoQueue.Server.Api.Groups;
 
 /// <summary>
-/// <c>ack</c>, <c>nack</c>, <c>reject</c> and <c>visibility</c> of a group: 200 when every receipt holds, 207 when some do, the problem of the first when none
-/// does.
+/// The <c>ack</c>, <c>nack</c>, <c>reject</c> and <c>visibility</c> endpoints. They return 200 if all receipts succeed, 207 if some do, and
+/// the first error if none does.
 /// </summary>
 internal sealed class SettleEndpoints(RestContext rest, MessageLeasing leasing)
 {
@@ -55,7 +55,7 @@ internal sealed class SettleEndpoints(RestContext rest, MessageLeasing leasing)
         await SettleAsync(context, body.Receipts, receipts => toRequest(RestContext.GroupOf(context), body, receipts));
     }
 
-    /// <summary>Settles and answers.</summary>
+    /// <summary>Settles the receipts and writes the response.</summary>
     public async Task SettleAsync(HttpContext context, IReadOnlyList<string> texts, Func<IReadOnlyList<Receipt?>, SettleRequest> toRequest)
     {
         Receipt?[] receipts = [.. texts.Select(static text => Receipt.TryParse(text, out Receipt receipt) ? receipt : (Receipt?)null)];

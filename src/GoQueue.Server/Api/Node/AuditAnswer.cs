@@ -2,7 +2,7 @@ using System.ComponentModel;
 
 namespace GoQueue.Server.Api.Node;
 
-/// <summary>Answer of GET /v1/admin/audit.</summary>
+/// <summary>The response of GET /v1/admin/audit.</summary>
 internal sealed record AuditAnswer
 {
     [Description("False if this node writes no audit log (audit.file).")]
@@ -42,7 +42,7 @@ internal sealed record AuditEntryAnswer
     public long? Count { get; init; }
 }
 
-/// <summary>One thing that an act made otherwise.</summary>
+/// <summary>One change applied by an audited operation.</summary>
 internal sealed record AuditedChange
 {
     public required string What { get; init; }

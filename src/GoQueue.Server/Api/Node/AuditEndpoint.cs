@@ -4,13 +4,13 @@ using GoQueue.Server.Protocols.Rest;
 
 namespace GoQueue.Server.Api.Node;
 
-/// <summary><c>GET /v1/admin/audit</c>: the newest lines of this node's audit log, which has what was asked of this node.</summary>
+/// <summary><c>GET /v1/admin/audit</c>: the latest audit entries for requests handled by this node.</summary>
 internal sealed class AuditEndpoint(AccessOptions options)
 {
     private const int UsualLimit = 100;
     private const int MaxLimit = 1000;
 
-    /// <summary>From the end of the file: what is before it takes somebody with the file.</summary>
+    /// <summary>How much of the end of the file is read. Older entries require direct access to the file.</summary>
     private const int ReadBytes = 1 << 20;
 
     private static readonly string[] Known = ["limit"];
@@ -42,7 +42,7 @@ internal sealed class AuditEndpoint(AccessOptions options)
         });
     }
 
-    /// <summary>The newest first.</summary>
+    /// <summary>Reads the last lines, newest first.</summary>
     private static async Task<List<byte[]>> ReadAsync(string path, int limit, CancellationToken cancellationToken)
     {
         List<byte[]> lines = [];
@@ -78,7 +78,7 @@ internal sealed class AuditEndpoint(AccessOptions options)
         return lines;
     }
 
-    /// <summary>A crash may have cut one off.</summary>
+    /// <summary>Returns whether a line is complete JSON. A crash can truncate a line.</summary>
     private static bool IsWhole(byte[] line)
     {
         Utf8JsonReader reader = new(line);

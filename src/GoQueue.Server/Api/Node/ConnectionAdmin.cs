@@ -8,7 +8,7 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Node;
 
-/// <summary>The connections of clients in the messages of the protocol; for REST and gRPC alike.</summary>
+/// <summary>Lists client connections for REST and gRPC, as protobuf messages.</summary>
 internal sealed class ConnectionAdmin(ServerOptions options, OpenConnections connections)
 {
     public const int MostAtOnce = 10_000;

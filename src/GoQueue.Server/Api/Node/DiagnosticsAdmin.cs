@@ -10,7 +10,9 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Node;
 
-/// <summary>What a bug report needs to know of this process: version, threads, metrics, and the newest lines of its log. No messages and no keys are in any of them.</summary>
+/// <summary>
+/// Collects diagnostics for bug reports: version, threads, metrics and recent log lines. They contain no messages or keys.
+/// </summary>
 internal sealed class DiagnosticsAdmin(ServerOptions options, MetricCollector metrics, RecentLog log, TimeProvider time)
 {
     /// <summary>Codes: InvalidArgument.</summary>

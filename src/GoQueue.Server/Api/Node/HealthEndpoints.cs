@@ -9,7 +9,7 @@ using GoQueue.Server.Security.Authentication;
 
 namespace GoQueue.Server.Api.Node;
 
-/// <summary><c>/health</c> says that the process runs, <c>/ready</c> whether it takes requests, <c>/</c> where things are.</summary>
+/// <summary>Serves <c>/health</c> (liveness), <c>/ready</c> (readiness) and <c>/</c> (an index of endpoints).</summary>
 internal sealed class HealthEndpoints(
     NodeState node,
     Readiness readiness,
@@ -51,7 +51,7 @@ internal sealed class HealthEndpoints(
         };
     }
 
-    /// <summary>Null while the node takes part in no cluster. The process lives whatever it says.</summary>
+    /// <summary>Returns the cluster health, or null before the node joins a cluster. It does not affect liveness.</summary>
     private ClusterHealthAnswer? ClusterOf()
     {
         if (broker.IfOpen is not { Cluster: { } cluster, Quorum: { } quorum })

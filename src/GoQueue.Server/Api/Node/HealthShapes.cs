@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace GoQueue.Server.Api.Node;
 
-/// <summary>Answer of /health and /ready.</summary>
+/// <summary>The response of /health and /ready.</summary>
 internal sealed record HealthAnswer
 {
     [Description("ok, ready, starting, joining, overloaded or draining.")]
@@ -22,7 +22,7 @@ internal sealed record HealthAnswer
     public ClusterHealthAnswer? Cluster { get; init; }
 }
 
-/// <summary>The health of the cluster in short; GET /v1/admin/health has it in words.</summary>
+/// <summary>A summary of cluster health. GET /v1/admin/health describes the problems.</summary>
 internal sealed record ClusterHealthAnswer
 {
     public required bool Healthy { get; init; }
@@ -48,7 +48,7 @@ internal sealed record ClusterHealthAnswer
     public required int UnderReplicatedPartitions { get; init; }
 }
 
-/// <summary>Where things are.</summary>
+/// <summary>Links to the node's endpoints.</summary>
 internal sealed record IndexAnswer
 {
     public required string Name { get; init; }

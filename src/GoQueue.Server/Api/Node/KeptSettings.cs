@@ -5,7 +5,7 @@ using GoQueue.Server.Configuration;
 
 namespace GoQueue.Server.Api.Node;
 
-/// <summary>The settings that the cluster keeps for its nodes, with the one that the metadata has a field of its own for.</summary>
+/// <summary>Lists the node settings stored in the metadata, including the reassignment rate, which has its own field.</summary>
 internal static class KeptSettings
 {
     public static IEnumerable<StoredSetting> Of(MetadataImage image) => image.ReassignmentBytesPerSecond == 0

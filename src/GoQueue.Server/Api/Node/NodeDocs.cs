@@ -4,7 +4,7 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Node;
 
-/// <summary>The description of what a node says of itself, below <c>/v1/admin</c>.</summary>
+/// <summary>OpenAPI descriptions of the per-node endpoints under <c>/v1/admin</c>.</summary>
 internal static class NodeDocs
 {
     private const string Tag = "Node";

@@ -7,8 +7,8 @@ using GoQueue.Server.Observability;
 namespace GoQueue.Server.Api.Node;
 
 /// <summary>
-/// The settings in force on this node: what it was started with, below what the cluster keeps for all nodes, below what it keeps for this one. Changes are put into the
-/// options, which are read at each use; who keeps a copy asks to be told. Any thread.
+/// Maintains this node's effective settings. In ascending precedence: startup configuration, cluster-wide settings, per-node settings.
+/// Changes update the live options; code that caches a value must subscribe with <c>OnChange</c>. Thread-safe.
 /// </summary>
 internal sealed class NodeSettings
 {
@@ -30,10 +30,10 @@ internal sealed class NodeSettings
 
     public SettingsInForce InForce => Volatile.Read(ref now);
 
-    /// <summary>What would be in force here with these.</summary>
+    /// <summary>Computes the effective settings that the given stored settings would produce on this node.</summary>
     public SettingsInForce With(IEnumerable<StoredSetting> stored) => SettingsInForce.Of(options.Given, stored, options.NodeId);
 
-    /// <summary>Calls <paramref name="follower"/> after each change, which is quick and does not throw.</summary>
+    /// <summary>Calls <paramref name="follower"/> after each change. The callback must be fast and must not throw.</summary>
     public void OnChange(Action follower)
     {
         lock (gate)
@@ -42,7 +42,7 @@ internal sealed class NodeSettings
         }
     }
 
-    /// <summary>Puts into force what the cluster keeps; older images than the newest seen change nothing.</summary>
+    /// <summary>Applies the settings in a metadata image. Ignores images older than the last one applied.</summary>
     public void Take(MetadataImage image)
     {
         lock (gate)
@@ -76,7 +76,7 @@ internal sealed class NodeSettings
         }
     }
 
-    /// <summary>Takes every change until it is cancelled.</summary>
+    /// <summary>Applies metadata changes until cancelled.</summary>
     public async Task FollowAsync(IMetadataLog metadata, CancellationToken cancellationToken)
     {
         try
@@ -88,7 +88,7 @@ internal sealed class NodeSettings
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // the end is asked for
+            // Shutdown was requested.
         }
     }
 }

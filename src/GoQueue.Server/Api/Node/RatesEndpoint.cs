@@ -44,7 +44,7 @@ internal sealed class RatesEndpoint(RateHistory history, ServerOptions options)
     }
 }
 
-/// <summary>Answer of GET /v1/admin/rates.</summary>
+/// <summary>The response of GET /v1/admin/rates.</summary>
 internal sealed record RatesAnswer
 {
     [Description("The responding node. Each node counts only its own work; a publish is counted by the leader of its partition.")]

@@ -8,14 +8,14 @@ using GoQueue.Server.Runtime;
 namespace GoQueue.Server.Api.Node;
 
 /// <summary>
-/// Whether the node should be sent requests: it has recovered, is registered and not fenced, and its replicas have caught up once since the start. That
-/// they fall behind later is told by the health of the cluster and does not take the node out of service; that it has run out of memory does.
+/// Decides whether the node is ready: recovered, registered, not fenced, and its replicas have caught up once since startup. Later replica
+/// lag affects only cluster health. Running out of memory makes the node unready.
 /// </summary>
 internal sealed class Readiness(NodeState node, BrokerPorts broker, NodeShortages shortages, ServerOptions options)
 {
     private volatile bool hasCaughtUp;
 
-    /// <summary>What keeps it from being ready, in words; empty when nothing does.</summary>
+    /// <summary>Returns the reasons why the node is not ready; empty if it is ready.</summary>
     public IReadOnlyList<string> Reasons()
     {
         if (node.Phase == NodePhase.Starting || broker.IfOpen is not { } running)
@@ -59,7 +59,9 @@ internal sealed class Readiness(NodeState node, BrokerPorts broker, NodeShortage
         return behind == 0 ? [] : [$"replicas of {behind} {(behind == 1 ? "partition" : "partitions")} are catching up with their leaders"];
     }
 
-    /// <summary>A replica that is being moved here is not waited for, and neither is one whose leader is missing.</summary>
+    /// <summary>
+    /// Returns whether the local replica must still catch up. Ignores replicas that are being reassigned and partitions without a leader.
+    /// </summary>
     private bool IsBehind(PartitionImage partition)
     {
         NodeId self = options.NodeId;

@@ -3,10 +3,10 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Node;
 
-/// <summary>Settings in force as messages of the protocol.</summary>
+/// <summary>Maps effective settings to protobuf messages.</summary>
 internal static class SettingMapping
 {
-    /// <param name="keys">Only these; none for all.</param>
+    /// <param name="keys">The keys to include; empty for all.</param>
     public static IEnumerable<V1.Setting> ToWire(SettingsInForce settings, IReadOnlyCollection<string> keys)
     {
         IEnumerable<V1.Setting> known = OptionCatalog.All.Select(option => ToWire(option, settings));

@@ -9,7 +9,7 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Node;
 
-/// <summary>What is in force on this node, and changes for all or for one, in the messages of the protocol; for REST and gRPC alike.</summary>
+/// <summary>Lists this node's effective settings and changes cluster-wide or per-node settings, for REST and gRPC.</summary>
 internal sealed class SettingsAdmin(BrokerPorts broker, ActPlans plans, NodeSettings settings)
 {
     /// <summary>Codes: InvalidArgument for a key that is unknown.</summary>
@@ -55,7 +55,7 @@ internal sealed class SettingsAdmin(BrokerPorts broker, ActPlans plans, NodeSett
 
     private static async ValueTask<Error?> DecideAsync(IClusterRequests cluster, NodeId? node, List<SettingChange> changes, CancellationToken cancellationToken)
     {
-        // The metadata has a field of its own for this one.
+        // The reassignment rate has its own metadata field.
         int rate = changes.FindIndex(static change => change.Key == OptionCatalog.ReassignmentRate.Key);
         if (rate >= 0)
         {
@@ -75,7 +75,7 @@ internal sealed class SettingsAdmin(BrokerPorts broker, ActPlans plans, NodeSett
         List<string> mistakes = [];
         foreach (SettingChange change in changes)
         {
-            // What a newer program has set can be taken away.
+            // Allow unsetting an unknown key that a newer version stored.
             bool isStray = change.Value is null && settings.InForce.Problems.ContainsKey(change.Key);
             if (!isStray && SettingsInForce.ProblemOf(change.Key, change.Value) is { } problem)
             {
@@ -105,7 +105,9 @@ internal sealed class SettingsAdmin(BrokerPorts broker, ActPlans plans, NodeSett
         return mistakes.Count == 0 ? null : new Error(ErrorCode.InvalidArgument, string.Join("; ", mistakes));
     }
 
-    /// <summary>What would not be in force on this node, because it does not fit its other settings. Those of other nodes are known to them alone.</summary>
+    /// <summary>
+    /// Returns the conflicts between the changes and this node's other settings. Other nodes' configurations are not known here.
+    /// </summary>
     private IEnumerable<string> Clashes(NodeId? node, List<SettingChange> changes)
     {
         Dictionary<(NodeId?, string), StoredSetting> kept = KeptSettings.Of(broker.Image).ToDictionary(static setting => (setting.Node, setting.Key));

@@ -4,13 +4,13 @@ using GoQueue.Server.Configuration;
 
 namespace GoQueue.Server.Api.Node;
 
-/// <summary>What holds on a node. Immutable.</summary>
-/// <param name="Problems">By key: why what the cluster keeps is not in force here.</param>
+/// <summary>The effective settings of a node. Immutable.</summary>
+/// <param name="Problems">The reasons why stored settings were not applied, by key.</param>
 internal sealed record SettingsInForce(EffectiveConfiguration Values, IReadOnlyDictionary<string, string> Problems)
 {
     /// <summary>
-    /// Puts what the cluster keeps above what the node was given. What this program does not know, or what does not fit the rest of the node's own configuration, is left
-    /// out and told: a node runs on with what it has.
+    /// Overlays the stored settings on the startup configuration. Unknown or conflicting settings are skipped and reported, so the node
+    /// keeps running.
     /// </summary>
     public static SettingsInForce Of(EffectiveConfiguration given, IEnumerable<StoredSetting> stored, NodeId self)
     {
@@ -28,7 +28,7 @@ internal sealed record SettingsInForce(EffectiveConfiguration Values, IReadOnlyD
             }
         }
 
-        // Two that only fit together may come in any order: goes round until none of the rest fits.
+        // Settings can depend on each other in any order, so repeat until no more can be applied.
         EffectiveConfiguration values = given;
         while (open.Count > 0)
         {
@@ -63,7 +63,7 @@ internal sealed record SettingsInForce(EffectiveConfiguration Values, IReadOnlyD
         return new SettingsInForce(values, problems);
     }
 
-    /// <summary>Why this cannot be set while nodes run; null when it can.</summary>
+    /// <summary>Returns why a value cannot be set at runtime, or null if it can.</summary>
     public static string? ProblemOf(string key, string? value)
     {
         if (OptionCatalog.Find(key) is not { } option)

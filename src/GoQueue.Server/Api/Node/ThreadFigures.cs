@@ -3,10 +3,10 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Node;
 
-/// <summary>What each thread of this process has used, so that one that spins or hangs shows.</summary>
+/// <summary>Reports per-thread resource usage, to reveal spinning or hung threads.</summary>
 internal static class ThreadFigures
 {
-    /// <summary>Those that used most first.</summary>
+    /// <summary>Returns the threads in descending order of CPU time.</summary>
     public static IEnumerable<V1.ThreadFigures> Read()
     {
         using Process process = Process.GetCurrentProcess();
@@ -25,7 +25,7 @@ internal static class ThreadFigures
             }
             catch (Exception ended) when (ended is InvalidOperationException or IOException or System.ComponentModel.Win32Exception)
             {
-                // It ended while it was looked at.
+                // The thread exited during inspection.
             }
         }
 

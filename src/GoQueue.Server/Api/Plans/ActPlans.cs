@@ -10,16 +10,21 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Api.Plans;
 
 /// <summary>
-/// Runs dangerous acts as their requests say: shows a plan, does exactly what a plan has shown, or does it at once; for REST and gRPC alike (docs/adr/0052-one-way-to-plan.md). A plan is known by a digest of its
-/// changes, so no node keeps it and each can compare it.
+/// Runs dangerous REST and gRPC operations in one of three modes: dry run, apply exactly a given plan, or apply immediately
+/// (docs/adr/0052-one-way-to-plan.md). A plan's ID is a digest of its changes, so plans are not stored and any node can verify one.
 /// </summary>
 internal sealed class ActPlans(BrokerPorts broker)
 {
     private const int IdBytes = 8;
 
-    /// <summary>An act on the metadata. The plan, or null when it is done. Codes: those of the act, PreconditionFailed, MetadataUnavailable.</summary>
-    /// <param name="act">Goes by nothing but what it is given. Null when it is done.</param>
-    /// <param name="isBasedOnImage">It writes back a part of what it reads: also without a plan it is done anew when somebody else has changed something meanwhile.</param>
+    /// <summary>
+    /// Runs a metadata operation. Returns the plan for a dry run, or null once applied. Codes: those of the operation, PreconditionFailed,
+    /// MetadataUnavailable.
+    /// </summary>
+    /// <param name="act">The operation. It must use only the services passed to it, and returns null on success.</param>
+    /// <param name="isBasedOnImage">
+    /// The operation is a read-modify-write, so it is retried after a concurrent change even without a plan.
+    /// </param>
     public async ValueTask<Result<V1.Plan?>> RunAsync(V1.IPlannedRequest request, Func<ActPorts, ValueTask<Error?>> act, CancellationToken cancellationToken, bool isBasedOnImage = false)
     {
         bool isPlanned = request.DryRun || request.Plan.Length > 0;
@@ -51,7 +56,7 @@ internal sealed class ActPlans(BrokerPorts broker)
         return failed is { } why ? why : Done(compared);
     }
 
-    /// <summary>The same of an act with an answer.</summary>
+    /// <summary>Runs a metadata operation that returns a result, or returns its plan for a dry run.</summary>
     public async ValueTask<Result<Planned<T>>> RunAsync<T>(V1.IPlannedRequest request, Func<ActPorts, ValueTask<Result<T>>> act, CancellationToken cancellationToken, bool isBasedOnImage = false)
         where T : class
     {
@@ -69,9 +74,9 @@ internal sealed class ActPlans(BrokerPorts broker)
         return ran.TryGet(out V1.Plan? plan, out Error error) ? new Planned<T>(plan, plan is null ? answer : null) : error;
     }
 
-    /// <summary>Any other act, compared just before it is done.</summary>
-    /// <param name="look">What it would change.</param>
-    /// <param name="act">None when it is done.</param>
+    /// <summary>Runs an operation outside the metadata. The plan is verified just before execution.</summary>
+    /// <param name="look">Computes the changes that the operation would make.</param>
+    /// <param name="act">The operation. Returns the code None on success.</param>
     public static async ValueTask<Result<V1.Plan?>> RunAsync(V1.IPlannedRequest request, Func<ValueTask<Result<IReadOnlyList<PlannedChange>>>> look, Func<ValueTask<Error>> act)
     {
         IReadOnlyList<PlannedChange>? changes = [];
@@ -96,10 +101,10 @@ internal sealed class ActPlans(BrokerPorts broker)
         return await act() is { Code: not ErrorCode.None } failed ? failed : Done(changes);
     }
 
-    /// <summary>Null when it is done.</summary>
+    /// <summary>Returns an operation's error, or null on success.</summary>
     public static async ValueTask<Error?> RefusalOf(ValueTask<Error> act) => await act is { Code: not ErrorCode.None } refused ? refused : (Error?)null;
 
-    /// <summary>No plan, which says that it is done; the audit log has what changed.</summary>
+    /// <summary>Records the changes for the audit log and returns a null plan, which means "applied".</summary>
     private static Result<V1.Plan?> Done(IReadOnlyList<PlannedChange> changes)
     {
         AuditTrail.Changed(changes);

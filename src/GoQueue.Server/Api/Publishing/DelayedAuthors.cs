@@ -7,10 +7,13 @@ namespace GoQueue.Server.Api.Publishing;
 /// <summary>Attributes delayed messages, and changes to them, to the caller.</summary>
 internal static class DelayedAuthors
 {
-    /// <summary>What is done as a plan has shown it is done by people, one message at a time: it is always recorded who did.</summary>
+    /// <summary>
+    /// Attributes changes to the caller. A change applied from a plan is always recorded, because operators make those one message at a
+    /// time.
+    /// </summary>
     public static IDelayedRequests By(this IDelayedRequests delayed, Caller caller, V1.IPlannedRequest choice) =>
         delayed.By(new ChangeAuthor(caller.Author, choice.Plan.Length > 0));
 
-    /// <summary>For publishing: the messages name the caller as their producer while they wait.</summary>
+    /// <summary>Records the caller as the producer of pending delayed messages.</summary>
     public static IDelayedRequests By(this IDelayedRequests delayed, Caller caller) => delayed.By(new ChangeAuthor(caller.Author, IsAlwaysRecorded: false));
 }

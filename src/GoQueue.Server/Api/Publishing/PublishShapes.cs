@@ -55,13 +55,13 @@ internal record PublishBody
     public string? ScheduleKey { get; init; }
 }
 
-/// <summary>Answer to POST /v1/producers.</summary>
+/// <summary>The response of POST /v1/producers.</summary>
 internal sealed record ProducerAnswer
 {
     public required long Producer { get; init; }
 }
 
-/// <summary>Answer to a publish.</summary>
+/// <summary>The response to a publish.</summary>
 internal sealed record PublishAnswer
 {
     public required string Topic { get; init; }
@@ -85,7 +85,7 @@ internal sealed record PublishAnswer
     public required DurabilityAnswer Durability { get; init; }
 }
 
-/// <summary>What the answer promises.</summary>
+/// <summary>The durability that a publish reached.</summary>
 internal sealed record DurabilityAnswer
 {
     [Description("The requested acks level: none, leader or all.")]
@@ -135,7 +135,7 @@ internal sealed record BatchResultAnswer
     public BatchErrorAnswer? Error { get; init; }
 }
 
-/// <summary>Why a message of a batch was refused.</summary>
+/// <summary>Why a message of a batch was rejected.</summary>
 internal sealed record BatchErrorAnswer
 {
     public required string Code { get; init; }

@@ -11,8 +11,8 @@ namespace GoQueue.Server.Api.Publishing;
 /// <summary>Resolves the transaction that a write names.</summary>
 internal sealed class TransactionLookup(BrokerPorts broker)
 {
-    /// <summary>Null for a call outside of transactions.</summary>
-    /// <exception cref="RpcException">There is no such transaction, or it is over.</exception>
+    /// <summary>Validates the transaction and returns its producer identity, or null for a non-transactional call.</summary>
+    /// <exception cref="RpcException">The transaction does not exist or has ended.</exception>
     public async ValueTask<ProducerIdentity?> EnterAsync(V1.Transaction? named, CancellationToken cancellationToken)
     {
         if (named is null)

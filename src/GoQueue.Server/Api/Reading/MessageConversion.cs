@@ -7,12 +7,12 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Reading;
 
-/// <summary>Single messages of the protocol as batches of their own, and back.</summary>
+/// <summary>Converts between protobuf messages and single-record batches.</summary>
 internal static class MessageConversion
 {
-    /// <exception cref="global::Grpc.Core.RpcException">A field makes no sense, or the topic does not take a message of this size.</exception>
-    /// <param name="builder">Is reset, and holds the batch.</param>
-    /// <param name="messageId">In UTF-8, checked; empty for none.</param>
+    /// <exception cref="global::Grpc.Core.RpcException">A field is invalid, or the message exceeds the topic's size limit.</exception>
+    /// <param name="builder">Reset by this method; owns the returned bytes.</param>
+    /// <param name="messageId">The validated UTF-8 message ID; empty for none.</param>
     public static ReadOnlySpan<byte> Encode(RecordBatchBuilder builder, V1.Message message, TopicImage topic, UnixMillis now, ReadOnlySpan<byte> messageId = default)
     {
         if ((uint)message.Priority > (uint)PriorityLane.Background || message.TimestampMs < 0)
@@ -34,7 +34,7 @@ internal static class MessageConversion
 
     private static RecordHeader[] OwnerOf(V1.Message message) => message.FairnessKey.Length > 0 ? [RecordHeader.OfText(FairnessKey.HeaderName, message.FairnessKey)] : [];
 
-    /// <summary>The message of a batch, without a place.</summary>
+    /// <summary>Returns the batch's message, without partition and offset.</summary>
     public static V1.Message ToWire(ReadOnlySpan<byte> batch)
     {
         V1.Message message = new();

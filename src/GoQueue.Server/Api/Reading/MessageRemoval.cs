@@ -10,10 +10,13 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Reading;
 
-/// <summary>Deletes the oldest messages of a partition, for REST and gRPC alike, or says how many would go. Codes: those of <see cref="MessageDeletion"/>.</summary>
+/// <summary>
+/// Deletes the oldest messages of a partition for REST and gRPC, or counts them in a dry run. Codes: those of
+/// <see cref="MessageDeletion"/>.
+/// </summary>
 internal sealed class MessageRemoval(IPartitionRoutes partitions, Func<IGroupRequests> groups)
 {
-    /// <param name="before">The first that is kept; none for everything there is.</param>
+    /// <param name="before">The first offset to keep; none deletes all messages.</param>
     public async ValueTask<Result<V1.DeleteMessagesResponse>> DeleteAsync(V1.IPlannedRequest choice, TopicImage topic, TopicPartition partition, Offset before, CancellationToken cancellationToken)
     {
         V1.DeleteMessagesResponse answer = new();
@@ -33,7 +36,7 @@ internal sealed class MessageRemoval(IPartitionRoutes partitions, Func<IGroupReq
                 return wrong;
             }
 
-            before = before.IsNone ? offsets.HighWatermark : before; // what comes after this look was not shown, and stays
+            before = before.IsNone ? offsets.HighWatermark : before; // later messages are not in the plan and are kept
             return before <= offsets.LogStart ? (PlannedChange[])[]
                 : (await groups().CountMessagesAsync(partition, before, cancellationToken)).TryGet(out long messages, out refused)
                     ? (PlannedChange[])[new PlannedChange($"messages of {topic.Name}/{partition.Partition} before offset {before}", messages.ToString(CultureInfo.InvariantCulture), null)]

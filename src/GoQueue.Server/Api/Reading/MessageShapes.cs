@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 
 namespace GoQueue.Server.Api.Reading;
 
-/// <summary>A stretch of a partition.</summary>
+/// <summary>A range of messages from a partition.</summary>
 internal sealed record MessagesAnswer
 {
     public required IReadOnlyList<MessageAnswer> Messages { get; init; }

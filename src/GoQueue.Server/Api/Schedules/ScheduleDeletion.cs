@@ -8,7 +8,7 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Schedules;
 
-/// <summary>Ends schedules, for REST and gRPC alike, or shows what would end. Codes: UnknownTopic, UnknownSchedule, PreconditionFailed.</summary>
+/// <summary>Deletes schedules for REST and gRPC, with dry-run support. Codes: UnknownTopic, UnknownSchedule, PreconditionFailed.</summary>
 internal static class ScheduleDeletion
 {
     public static async ValueTask<Result<V1.SchedulesDeleteResponse>> DeleteAsync(BrokerPorts broker, V1.SchedulesDeleteRequest request, CancellationToken cancellationToken)

@@ -5,7 +5,7 @@ using static GoQueue.Server.Protocols.OpenApi.CommonDocs;
 
 namespace GoQueue.Server.Api.Schedules;
 
-/// <summary>The description of the endpoints for recurring schedules.</summary>
+/// <summary>OpenAPI descriptions of the recurring schedule endpoints.</summary>
 internal static class ScheduleDocs
 {
     private const string Schedules = "Schedules";
@@ -121,7 +121,7 @@ internal sealed record ScheduleListAnswer
     public required IReadOnlyList<ScheduleAnswer> Schedules { get; init; }
 }
 
-/// <summary>Times of a schedule.</summary>
+/// <summary>The upcoming run times of a schedule.</summary>
 internal sealed record RunsAnswer
 {
     [Description("Milliseconds since 1970.")]

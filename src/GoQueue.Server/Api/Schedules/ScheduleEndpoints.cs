@@ -92,7 +92,7 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
             : refused);
     }
 
-    /// <summary>The times of a rule that there is no schedule for yet.</summary>
+    /// <summary>Returns the run times of a cron expression or interval without creating a schedule.</summary>
     public Task PreviewAsync(HttpContext context)
     {
         QueryReader query = new(context.Request.Query, PreviewParameters);
@@ -126,7 +126,7 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
         return new ScheduleRule { EveryMillis = (long)interval.TotalMilliseconds, Cron = cron ?? string.Empty, TimeZone = timeZone ?? string.Empty, StartAt = start };
     }
 
-    /// <summary>By the rules of a publish.</summary>
+    /// <summary>Parses and validates the schedule's message in the same way as a publish.</summary>
     private Result<(PartitionIndex? Partition, byte[] Batch)> Prepare(JsonElement element, TopicImage topic)
     {
         byte[] body = Encoding.UTF8.GetBytes(element.GetRawText());

@@ -8,7 +8,7 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Schemas;
 
-/// <summary>Answers as clients of schema registries expect them (S6): their media type, and errors with a number and a message.</summary>
+/// <summary>Writes responses in the schema registry format (S6): its media type, and errors with a numeric code and a message.</summary>
 internal static class RegistryReply
 {
     public const string MediaType = "application/vnd.schemaregistry.v1+json";
@@ -28,7 +28,7 @@ internal static class RegistryReply
         await response.BodyWriter.FlushAsync(context.RequestAborted);
     }
 
-    /// <summary>What a dry run has found.</summary>
+    /// <summary>Responds with the plan of a dry run.</summary>
     public static Task SendAsync(HttpContext context, V1.Plan plan) => SendAsync(context, json => MessageJson.Write(json, HiddenNames.Remove(context.RequestServices.GetRequiredService<AccessGate>(), context, plan)));
 
     public static Task RefuseAsync(HttpContext context, int status, int code, string message) => SendAsync(
@@ -42,7 +42,7 @@ internal static class RegistryReply
         },
         status);
 
-    /// <param name="isVersion">The request was about one version and not a whole subject, which has numbers of its own.</param>
+    /// <param name="isVersion">The request targets one version instead of a whole subject, which changes some error codes.</param>
     public static Task RefuseAsync(HttpContext context, Error error, bool isVersion = false)
     {
         (int status, int code) = error.Code switch

@@ -10,7 +10,7 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace GoQueue.Server.Api.Schemas;
 
-/// <summary>Reads what clients of schema registries send.</summary>
+/// <summary>Parses schema registry requests.</summary>
 internal static class RegistryRequest
 {
     private static readonly JsonDocumentOptions Strict = new() { MaxDepth = StrictJson.MaxDepth, AllowDuplicateProperties = false };
@@ -18,8 +18,8 @@ internal static class RegistryRequest
     public static string SubjectOf(HttpContext context) => (string)context.Request.RouteValues["subject"]!;
 
     /// <summary>
-    /// Puts the subject into the values of the route from the bytes of the path as they were sent, before anybody asks who may use it: in what the server decodes, a slash in a name looks like a sequence in it
-    /// that means one.
+    /// Sets the subject route value from the raw path, before authorization. In the server's decoded path, an encoded slash cannot be
+    /// distinguished from a literal <c>%2F</c> in the name.
     /// </summary>
     public static void RestoreSubject(HttpContext context)
     {
@@ -35,12 +35,12 @@ internal static class RegistryRequest
         context.Request.RouteValues["subject"] = Uri.UnescapeDataString(parts[mark + 1]);
     }
 
-    /// <summary>Some clients write them with a capital.</summary>
+    /// <summary>Parses a boolean query parameter, ignoring case because some clients capitalize it.</summary>
     public static bool Flag(HttpContext context, string name, bool otherwise = false) => bool.TryParse(context.Request.Query[name], out bool value) ? value : otherwise;
 
     public static int Number(HttpContext context, string name, int otherwise) => int.TryParse(context.Request.Query[name], out int value) && value >= 0 ? value : otherwise;
 
-    /// <summary>The number in the path; 0 for the latest. Null: it is not one.</summary>
+    /// <summary>Returns the version in the path: 0 for the latest, or null if invalid.</summary>
     public static int? VersionOf(HttpContext context) => (string?)context.Request.RouteValues["version"] switch
     {
         "latest" or "-1" => 0,
@@ -115,7 +115,7 @@ internal static class RegistryRequest
             return new Error(ErrorCode.InvalidSchema, "the body lacks the field 'schema', which must contain the schema as a string");
         }
 
-        // Silence would look like success: nobody here would keep them, or act by them.
+        // These fields would be neither stored nor enforced, so accepting them would be misleading.
         if (Array.Find((string[])["metadata", "ruleSet", "schemaTagsToAdd", "schemaTagsToRemove"], name => IsGiven(body, name)) is { } unknown)
         {
             return new Error(ErrorCode.InvalidSchema, $"the field '{unknown}' is not supported by this registry; omit it");
@@ -138,6 +138,6 @@ internal static class RegistryRequest
 
     public static string? Text(JsonElement body, string name) => IsGiven(body, name) ? body.GetProperty(name).GetString() : null;
 
-    /// <summary>Clients write -1 for none.</summary>
+    /// <summary>Reads an optional number. Clients send -1 for none, which becomes 0.</summary>
     private static int Number(JsonElement body, string name) => IsGiven(body, name) ? Math.Max(0, body.GetProperty(name).GetInt32()) : 0;
 }

@@ -8,14 +8,14 @@ using GoQueue.Server.Security.Tenants;
 
 namespace GoQueue.Server.Api.Schemas;
 
-/// <summary>Schemas by their ids, which mean the same for ever.</summary>
+/// <summary>Looks up schemas by their permanent IDs.</summary>
 internal sealed class SchemaEndpoints(BrokerPorts broker, AccessGate access)
 {
-    /// <summary>The text, or what <c>?format=serialized</c> stands for.</summary>
+    /// <summary>Returns the schema text, or its serialized form for <c>?format=serialized</c>.</summary>
     public static Result<string> TextOf(BrokerPorts broker, HttpContext context, SchemaImage schema) =>
         context.Request.Query["format"] == "serialized" ? broker.Api.Schemas.Serialize(schema) : schema.Text;
 
-    /// <summary>The schema as it is; JSON itself for those that are written in it.</summary>
+    /// <summary>Responds with the raw schema text, without a JSON envelope.</summary>
     public static Task SendTextAsync(HttpContext context, string text)
     {
         context.Response.ContentType = RegistryReply.MediaType;
@@ -85,10 +85,10 @@ internal sealed class SchemaEndpoints(BrokerPorts broker, AccessGate access)
 
     public Task ListTypesAsync(HttpContext context) => RegistryReply.SendAsync(context, static json => SchemaJson.Write(json, Enum.GetValues<SchemaType>().Select(SchemaNames.Of)));
 
-    /// <summary>There is the default one alone.</summary>
+    /// <summary>Lists the contexts. Only the default context exists.</summary>
     public Task ListContextsAsync(HttpContext context) => RegistryReply.SendAsync(context, static json => SchemaJson.Write(json, ["."]));
 
-    /// <summary>Clients ask whether a topic has subjects of other names before they take the usual ones. None has.</summary>
+    /// <summary>Returns an empty list. Clients query a topic's subject associations before using the default subject names.</summary>
     public Task ListAssociationsAsync(HttpContext context) => RegistryReply.SendAsync(context, static json => SchemaJson.Write(json, Array.Empty<string>()));
 
     private Task AnswerAsync(HttpContext context, SchemaImage schema) => TextOf(broker, context, schema).TryGet(out string? text, out Error error)
@@ -104,7 +104,7 @@ internal sealed class SchemaEndpoints(BrokerPorts broker, AccessGate access)
         await (found.IsOk ? answer(found.Value) : RegistryReply.RefuseAsync(context, found.Error));
     }
 
-    /// <summary>Whoever may see a subject may see its schemas.</summary>
+    /// <summary>Returns whether the caller may see any subject that uses the schema.</summary>
     private bool Shows(HttpContext context, SchemaImage schema) => !access.IsOn || broker.Image.Schemas.VersionsOf(schema.Id).Any(place => access.Shows(context, ResourceKind.Schema, place.Subject.Name));
 
     private Task WithPlacesAsync(HttpContext context, Func<IEnumerable<(SubjectImage Subject, SubjectVersion Version)>, Action<System.Text.Json.Utf8JsonWriter>> write) =>

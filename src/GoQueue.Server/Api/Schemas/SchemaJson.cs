@@ -5,10 +5,10 @@ using GoQueue.Server.Security.Tenants;
 
 namespace GoQueue.Server.Api.Schemas;
 
-/// <summary>Schemas as registries write them.</summary>
+/// <summary>Serializes schemas in the schema registry format.</summary>
 internal static class SchemaJson
 {
-    /// <summary>A schema, with its place when it is one of a subject.</summary>
+    /// <summary>Writes a schema, with its subject and version if given.</summary>
     public static void Write(Utf8JsonWriter json, HttpContext context, SchemaImage schema, string text, string? subject = null, int version = 0)
     {
         json.WriteStartObject();
@@ -22,7 +22,7 @@ internal static class SchemaJson
         json.WriteString("guid"u8, schema.Fingerprint);
         if (schema.Type != SchemaType.Avro)
         {
-            json.WriteString("schemaType"u8, SchemaNames.Of(schema.Type)); // old clients know no types, and mean Avro
+            json.WriteString("schemaType"u8, SchemaNames.Of(schema.Type)); // omitted for Avro, which old clients assume
         }
 
         if (schema.References.Count > 0)

@@ -9,7 +9,10 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Schemas;
 
-/// <summary>How subjects may change, and whether: of the registry, and of single subjects. Without one of its own a subject has none, unless asked for what it follows.</summary>
+/// <summary>
+/// Endpoints for the compatibility level and mode, globally and per subject. A subject without its own setting returns an error, unless the
+/// request sets <c>defaultToGlobal</c>.
+/// </summary>
 internal sealed class SchemaSettingEndpoints(RestContext rest, BrokerPorts broker, ActPlans plans)
 {
     private static readonly (SchemaMode Mode, string Name)[] Modes =
@@ -66,7 +69,7 @@ internal sealed class SchemaSettingEndpoints(RestContext rest, BrokerPorts broke
 
     private static string NameOf(SchemaMode mode) => Array.Find(Modes, known => known.Mode == mode).Name;
 
-    /// <summary>Null: of the whole registry.</summary>
+    /// <summary>Returns the route's subject, or null for the global setting.</summary>
     private static string? SubjectOf(HttpContext context) => context.Request.RouteValues.ContainsKey("subject") ? RegistryRequest.SubjectOf(context) : null;
 
     private async Task GetAsync(HttpContext context, string name, int missing, Func<SchemaRegistry, SubjectImage?, string?> read)
@@ -81,7 +84,7 @@ internal sealed class SchemaSettingEndpoints(RestContext rest, BrokerPorts broke
         await (own is null ? RefuseMissingAsync(context, missing, name) : SendAsync(context, name, own));
     }
 
-    /// <summary>Answers with what it was.</summary>
+    /// <summary>Clears a setting and responds with its previous value.</summary>
     private async Task ClearAsync(HttpContext context, string name, int missing, Func<SchemaRegistry, SubjectImage?, string?> read, Func<ISchemaRequests, ValueTask<Error>> clear)
     {
         if (!(await broker.Api.Schemas.ReadAsync(context.RequestAborted)).TryGet(out SchemaRegistry? registry, out Error error))

@@ -63,7 +63,7 @@ internal sealed class SubjectEndpoints(RestContext rest, BrokerPorts broker, Act
 
     public Task GetTextAsync(HttpContext context) => WithVersionAsync(context, found => SchemaEndpoints.SendTextAsync(context, found.Schema.Text));
 
-    /// <summary>The ids of the schemas that build on this one.</summary>
+    /// <summary>Lists the IDs of the schemas that reference this version.</summary>
     public Task ListUsersAsync(HttpContext context) => WithVersionAsync(context, async found =>
     {
         Result<SchemaRegistry> registry = await broker.Api.Schemas.ReadAsync(context.RequestAborted);

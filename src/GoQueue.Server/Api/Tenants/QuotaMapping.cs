@@ -3,7 +3,7 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Tenants;
 
-/// <summary>Quotas in the messages of the protocol.</summary>
+/// <summary>Maps quotas to and from protobuf messages.</summary>
 internal static class QuotaMapping
 {
     private static readonly Field[] Fields =
@@ -19,10 +19,10 @@ internal static class QuotaMapping
         new(QuotaResource.DelayedMessages, static q => q.HasMaxDelayedMessages ? q.MaxDelayedMessages : null, static (q, limit) => q.MaxDelayedMessages = limit, static (u, used) => u.DelayedMessages = used),
     ];
 
-    /// <summary>Limits that are not named stay as they are.</summary>
+    /// <summary>Applies the requested limits. Absent limits stay unchanged.</summary>
     public static Quota Change(Quota before, V1.Quota asked) => Fields.Aggregate(before, (quota, field) => field.Asked(asked) is { } limit ? quota.With(field.Resource, limit) : quota);
 
-    /// <param name="usedBy">Null: the answer does not say what is used.</param>
+    /// <param name="usedBy">Returns the current usage; null omits usage from the response.</param>
     public static V1.Quota ToWire(QuotaSubject subject, Quota quota, Func<QuotaResource, long>? usedBy = null)
     {
         V1.QuotaUse used = new();
@@ -40,6 +40,6 @@ internal static class QuotaMapping
         return wire;
     }
 
-    /// <param name="Asked">Null when the request does not name it.</param>
+    /// <param name="Asked">Returns the requested limit, or null if absent.</param>
     private sealed record Field(QuotaResource Resource, Func<V1.Quota, long?> Asked, Action<V1.Quota, long> Limit, Action<V1.QuotaUse, long> Used);
 }

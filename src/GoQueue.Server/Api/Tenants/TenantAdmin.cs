@@ -11,7 +11,9 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Tenants;
 
-/// <summary>Tenants for admins, in the messages of the protocol; for REST and gRPC alike. Codes: InvalidArgument, PreconditionFailed, UnknownTenant, and those of the metadata log.</summary>
+/// <summary>
+/// Tenant administration for REST and gRPC. Codes: InvalidArgument, PreconditionFailed, UnknownTenant, and those of the metadata log.
+/// </summary>
 internal sealed class TenantAdmin(BrokerPorts broker, ActPlans plans, TimeProvider time)
 {
     public async ValueTask<Result<V1.TenantsCreateResponse>> CreateAsync(V1.TenantsCreateRequest request, CancellationToken cancellationToken) =>
@@ -36,7 +38,7 @@ internal sealed class TenantAdmin(BrokerPorts broker, ActPlans plans, TimeProvid
             return new Error(ErrorCode.InvalidArgument, "a quota applies to one tenant, user or client: specify exactly one");
         }
 
-        // A command has all limits of a subject: those that are not named are those of the image that it is based on.
+        // The command replaces all limits of a subject, so absent limits are copied from the base image.
         Result<Planned<Quota>> ran = await plans.RunAsync<Quota>(
             request,
             async acts =>
@@ -49,7 +51,7 @@ internal sealed class TenantAdmin(BrokerPorts broker, ActPlans plans, TimeProvid
         return ran.TryGet(out Planned<Quota> set, out Error error) ? new V1.TenantsSetQuotaResponse { Plan = set.Plan, Quota = set.Answer is { } limits ? QuotaMapping.ToWire(subject, limits) : null } : error;
     }
 
-    /// <summary>With what is used of them.</summary>
+    /// <summary>Lists all quotas with their current usage.</summary>
     public V1.TenantsListQuotasResponse ListQuotas()
     {
         MetadataImage image = broker.Image;
@@ -67,7 +69,7 @@ internal sealed class TenantAdmin(BrokerPorts broker, ActPlans plans, TimeProvid
 
     public V1.TenantsListResponse List() => new() { Tenants = { Describe().Values } };
 
-    /// <summary>The default tenant first.</summary>
+    /// <summary>Describes all tenants, the default tenant first.</summary>
     private Dictionary<string, V1.Tenant> Describe()
     {
         MetadataImage image = broker.Image;

@@ -4,7 +4,7 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Tenants;
 
-/// <summary>The description of <c>/v1/tenants</c>.</summary>
+/// <summary>OpenAPI descriptions of <c>/v1/tenants</c>.</summary>
 internal static class TenantDocs
 {
     private const string Tag = "Tenants";

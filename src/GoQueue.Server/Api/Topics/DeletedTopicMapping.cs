@@ -7,7 +7,7 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Topics;
 
-/// <summary>Deleted topics between the broker's types and the protocol, for REST and gRPC alike.</summary>
+/// <summary>Maps deleted topics to and from protobuf messages, for REST and gRPC.</summary>
 internal static class DeletedTopicMapping
 {
     public static V1.ListDeletedTopicsResponse ToWire(IEnumerable<DeletedTopic> topics) => new()
@@ -26,11 +26,14 @@ internal static class DeletedTopicMapping
         },
     };
 
-    /// <summary>Who may delete a topic may restore it; under another name only who may create that one. Code: PermissionDenied.</summary>
+    /// <summary>
+    /// Authorizes a restore under a new name, which requires create permission on that name. A plain restore requires only delete
+    /// permission. Code: PermissionDenied.
+    /// </summary>
     public static Error? RefuseNewName(AccessGate access, HttpContext http, V1.RestoreTopicRequest request) =>
         request.NewTopic.Length == 0 || request.NewTopic == request.Topic ? null : access.Refuse(http, AccessActions.Create, ResourceKind.Topic, request.NewTopic);
 
-    /// <summary>Code: InvalidArgument for an id that is none.</summary>
+    /// <summary>Code: InvalidArgument for a malformed ID.</summary>
     public static Result<RestoreTopic> FromWire(V1.RestoreTopicRequest request)
     {
         TopicId id = default;

@@ -9,8 +9,8 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Api.Topics;
 
 /// <summary>
-/// <c>GetMetadata</c>: what clients route by. A client keeps one such call open and hears of a new leader when this node does. Woken by every
-/// change of the metadata, it answers only when something changed that was asked for.
+/// Implements <c>GetMetadata</c>, the long poll for routing metadata. A client keeps one call open to learn of a new leader as soon as this
+/// node does. The call wakes on every metadata change but responds only to relevant ones.
 /// </summary>
 internal sealed class MetadataPoll(IMetadataView metadata, GrpcLimits limits, TimeProvider time)
 {
@@ -33,7 +33,7 @@ internal sealed class MetadataPoll(IMetadataView metadata, GrpcLimits limits, Ti
         return Describe(request, image);
     }
 
-    /// <summary>The first image that has something new for this request, or the present one when the wait is over.</summary>
+    /// <summary>Returns the first image with a relevant change, or the current image on timeout.</summary>
     private async ValueTask<MetadataImage> WaitAsync(V1.GetMetadataRequest request, MetadataImage image, CancellationToken cancellationToken)
     {
         TimeSpan wait = TimeSpan.FromMilliseconds(Math.Min(request.WaitMs, limits.MaxFetchWait.TotalMilliseconds));
@@ -61,7 +61,7 @@ internal sealed class MetadataPoll(IMetadataView metadata, GrpcLimits limits, Ti
             return false; // this node lags behind what the client has seen
         }
 
-        // A node that registered since may be new, or have another address. Its epoch is the log position of that.
+        // A node that has registered since then may be new or have a new address. Its epoch is the log position of the registration.
         if (image.Brokers.Any(broker => broker.Epoch.Value >= request.KnownVersion))
         {
             return true;
@@ -69,7 +69,7 @@ internal sealed class MetadataPoll(IMetadataView metadata, GrpcLimits limits, Ti
 
         foreach (string name in request.Topics)
         {
-            // A topic that is gone is told every time; clients stop asking for it.
+            // A missing topic always counts as a change; clients then stop requesting it.
             if (!image.TryGetTopic(name, out TopicImage? topic) || topic.LastChange > request.KnownVersion)
             {
                 return true;

@@ -3,12 +3,14 @@ using Microsoft.Net.Http.Headers;
 
 namespace GoQueue.Server.Api.Topics;
 
-/// <summary>The versions of a topic that a change may be based on: those in If-Match (RFC 9110), or the one in the body. Null: any.</summary>
+/// <summary>The expected topic versions of a conditional change, from If-Match (RFC 9110) or the body. Null matches any version.</summary>
 internal sealed record Precondition(IReadOnlyList<long>? Versions)
 {
     private const int MostVersions = 16;
 
-    /// <summary>From If-Match (<c>"12"</c>, several of them, or <c>*</c> for whatever there is) and from the body; both must agree. Codes: InvalidArgument.</summary>
+    /// <summary>
+    /// Parses If-Match (<c>"12"</c>, a list, or <c>*</c>) and the body's version, which must agree. Codes: InvalidArgument.
+    /// </summary>
     public static Result<Precondition> Read(HttpRequest request, long? inBody)
     {
         IReadOnlyList<long>? asked = inBody is { } one ? [one] : null;
@@ -23,14 +25,14 @@ internal sealed record Precondition(IReadOnlyList<long>? Versions)
                 $"If-Match must be an ETag (a version in quotes) or a list of at most {MostVersions} ETags");
         }
 
-        // A weak tag matches nothing here, and one that is no version is of no topic.
+        // Weak and non-numeric ETags never match.
         long[] versions = [.. tags.Where(tag => !tag.IsWeak && long.TryParse(tag.Tag.AsSpan().Trim('"'), out _)).Select(tag => long.Parse(tag.Tag.AsSpan().Trim('"')))];
         return inBody is { } other && !versions.Contains(other)
             ? new Error(ErrorCode.InvalidArgument, $"If-Match specifies {request.Headers.IfMatch}, but expectedVersion specifies {other}")
             : new Precondition(asked ?? versions);
     }
 
-    /// <summary>Makes the change on the first of the versions that the topic has.</summary>
+    /// <summary>Tries the change with each expected version until one matches.</summary>
     public async ValueTask<Result<T>> ChangeAsync<T>(Func<long?, ValueTask<Result<T>>> change)
     {
         if (Versions is null)

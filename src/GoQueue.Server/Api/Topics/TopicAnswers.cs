@@ -6,7 +6,7 @@ using GoQueue.Server.Security;
 
 namespace GoQueue.Server.Api.Topics;
 
-/// <summary>A topic as JSON shows it.</summary>
+/// <summary>A topic with its settings and partitions.</summary>
 [NamesTopic]
 internal sealed record TopicAnswer
 {
@@ -99,7 +99,7 @@ internal sealed record PartitionAnswer
     public long? ParentEnd { get; init; }
 }
 
-/// <summary>Answer of GET /v1/topics.</summary>
+/// <summary>The response of GET /v1/topics.</summary>
 internal sealed record TopicListAnswer
 {
     public required IReadOnlyList<TopicAnswer> Topics { get; init; }

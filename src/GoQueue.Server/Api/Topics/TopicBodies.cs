@@ -4,7 +4,7 @@ using GoQueue.Server.Security;
 
 namespace GoQueue.Server.Api.Topics;
 
-/// <summary>Settings of a topic as JSON has them. Absent means the default when creating and unchanged when altering.</summary>
+/// <summary>The settings of a topic. An absent field uses the default on creation and stays unchanged on update.</summary>
 internal record TopicSettingsBody
 {
     [Description("Retention time in hours; fractions are allowed, and -1 retains messages forever. Default 168.")]
@@ -118,7 +118,7 @@ internal record TopicSettingsBody
     public string? Tracing { get; init; }
 }
 
-/// <summary>Body of POST /v1/topics. Settings stand in <c>settings</c> or beside the name.</summary>
+/// <summary>Body of POST /v1/topics. Settings can be in <c>settings</c> or at the top level.</summary>
 [NamesTopic]
 internal sealed record CreateTopicBody : TopicSettingsBody
 {

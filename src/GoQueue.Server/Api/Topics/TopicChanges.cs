@@ -6,7 +6,10 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Topics;
 
-/// <summary>Settings and partitions of topics, for REST and gRPC alike, shown before they are changed. Codes: those of <see cref="ITopicRequests"/>, and PreconditionFailed.</summary>
+/// <summary>
+/// Changes topic settings and partition counts for REST and gRPC, with dry-run support. Codes: those of <see cref="ITopicRequests"/>, and
+/// PreconditionFailed.
+/// </summary>
 internal sealed class TopicChanges(ITopicRequests topics, ActPlans plans)
 {
     public ValueTask<Result<Planned<TopicImage>>> AlterAsync(V1.IPlannedRequest choice, string name, TopicSettingsPatch settings, long? expectedVersion, CancellationToken cancellationToken) =>
@@ -23,7 +26,7 @@ internal sealed class TopicChanges(ITopicRequests topics, ActPlans plans)
             return (await change(topics, expectedVersion)).TryGet(out TopicImage? changed, out Error refused) ? new Planned<TopicImage>(null, changed) : refused;
         }
 
-        // By the version that the plan is compared with: who names none would try again by himself, without comparing anew.
+        // Pin the version that the plan was checked against. Without a version, the operation would retry internally and skip the check.
         return await plans.RunAsync(choice, acts => change(acts.Topics, expectedVersion ?? (acts.Image.TryGetTopic(name, out TopicImage? topic) ? topic.Version : null)), cancellationToken);
     }
 }

@@ -8,7 +8,9 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Topics;
 
-/// <summary>Deleting topics, for REST and gRPC alike, and a look at what would go. Codes: UnknownTopic, PreconditionFailed, and those of the metadata log.</summary>
+/// <summary>
+/// Deletes topics for REST and gRPC, with dry-run support. Codes: UnknownTopic, PreconditionFailed, and those of the metadata log.
+/// </summary>
 internal sealed class TopicDeletion(ITopicRequests topics, IPartitionRoutes partitions, Func<IGroupRequests> groups, Func<IDeletedTopicRequests> deleted)
 {
     public async ValueTask<Result<V1.DeleteTopicResponse>> DeleteAsync(V1.DeleteTopicRequest request, CancellationToken cancellationToken)
@@ -49,7 +51,7 @@ internal sealed class TopicDeletion(ITopicRequests topics, IPartitionRoutes part
             if (!(await partitions.OffsetsAsync(place, cancellationToken)).TryGet(out PartitionOffsets offsets, out _)
                 || !(await groups().CountMessagesAsync(place, offsets.HighWatermark, cancellationToken)).TryGet(out long some, out _))
             {
-                return plan; // nobody can say now how many there are
+                return plan; // the message count is currently unavailable
             }
 
             messages += some;

@@ -38,7 +38,7 @@ internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, Topic
 
     public Task ListAsync(HttpContext context)
     {
-        // Whatever else stands in the query was always ignored here.
+        // Unknown query parameters are ignored for backward compatibility.
         QueryReader query = new(context.Request.Query, [.. NamePage.Parameters, .. context.Request.Query.Keys]);
         NamePage page = NamePage.Read(query, usualSize: null);
         if (query.Error is { } mistake)
@@ -89,7 +89,8 @@ internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, Topic
 
     public async Task DeleteAsync(HttpContext context)
     {
-        QueryReader query = new(context.Request.Query, ["now", "dryRun", "expectedVersion", .. context.Request.Query.Keys]); // whatever else stands in the query was always ignored here
+        // Unknown query parameters are ignored for backward compatibility.
+        QueryReader query = new(context.Request.Query, ["now", "dryRun", "expectedVersion", .. context.Request.Query.Keys]);
         V1.DeleteTopicRequest request = new() { Name = (string)context.Request.RouteValues["topic"]!, Now = query.Flag("now"), DryRun = query.Flag("dryRun") };
         long? version = query.Has("expectedVersion") ? query.Whole("expectedVersion", 0) : null;
         Error? mistake = query.Error ?? PlannedCall.FindMisspelled(context)

@@ -7,7 +7,7 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Topics;
 
-/// <summary>Topics and their settings between the broker's types and the wire.</summary>
+/// <summary>Maps topics and their settings to and from protobuf messages.</summary>
 internal static class TopicMapping
 {
     /// <summary>The protobuf value for each name of an enumerated setting.</summary>
@@ -72,7 +72,7 @@ internal static class TopicMapping
         }
     }
 
-    /// <summary>Codes: InvalidConfiguration for an enum value that has no name.</summary>
+    /// <summary>Codes: InvalidConfiguration for an undefined enum value.</summary>
     public static Result<TopicSettingsPatch> ToPatch(V1.TopicSettings? settings)
     {
         if (settings is null)

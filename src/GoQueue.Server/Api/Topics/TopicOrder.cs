@@ -1,22 +1,22 @@
 namespace GoQueue.Server.Api.Topics;
 
-/// <summary>What stands first in a list of topics. The numbers are those of the protocol.</summary>
+/// <summary>The sort order of a topic listing. The values match the protobuf enum.</summary>
 internal enum TopicOrder
 {
     Name,
 
-    /// <summary>The most bytes.</summary>
+    /// <summary>Largest first.</summary>
     Size,
 
-    /// <summary>The most of them.</summary>
+    /// <summary>Most partitions first.</summary>
     Partitions,
 
-    /// <summary>The newest.</summary>
+    /// <summary>Newest first.</summary>
     Created,
 
-    /// <summary>The most messages in the last hour.</summary>
+    /// <summary>Most messages in the last hour first.</summary>
     Busy,
 
-    /// <summary>The longest without a message or the progress of a group.</summary>
+    /// <summary>Longest time without a message or group progress first.</summary>
     Idle,
 }

@@ -75,7 +75,7 @@ internal sealed class TopicService(ITopicRequests topics, Func<IDeletedTopicRequ
 
     public async ValueTask<Result<V1.GetMetadataResponse>> GetMetadataAsync(V1.GetMetadataRequest request, HttpContext http, CancellationToken cancellationToken)
     {
-        // What the caller may not know of is asked for by a name that no topic has, so that it is answered, and waited for, like one that does not exist.
+        // Replace hidden topics with invalid names, so that their response and timing match those of nonexistent topics.
         const string Hidden = "?";
         for (int i = 0; access.IsOn && i < request.Topics.Count; i++)
         {

@@ -8,7 +8,7 @@ using GoQueue.Server.Protocols.Rest.Json;
 
 namespace GoQueue.Server.Api.Topics;
 
-/// <summary>Between settings as JSON has them and settings as the metadata has them. Bounds are the metadata's business.</summary>
+/// <summary>Maps topic settings between JSON and metadata. The metadata layer validates their ranges.</summary>
 internal static class TopicSettingsJson
 {
     private const double MillisPerHour = 3_600_000;
@@ -31,7 +31,7 @@ internal static class TopicSettingsJson
         return body;
     }
 
-    /// <summary>Settings stand in the nested object or beside it, not the same one in both.</summary>
+    /// <summary>Merges top-level and nested settings. A setting must not appear in both.</summary>
     public static Result<TopicSettingsPatch> ToPatch(TopicSettingsBody beside, TopicSettingsBody? nested)
     {
         TopicSettingsBody body = new();
@@ -70,7 +70,7 @@ internal static class TopicSettingsJson
         return wrong.Count > 0 ? Refused(string.Join("; ", wrong)) : patch;
     }
 
-    /// <summary>Hours and milliseconds may both be there when they agree, as they do in what GET answers.</summary>
+    /// <summary>Returns the retention in milliseconds. Both units may be given if they agree, as in a GET response.</summary>
     private static long? Retention(TopicSettingsBody body, List<string> wrong)
     {
         if (body.RetentionHours is not { } hours)
@@ -91,7 +91,7 @@ internal static class TopicSettingsJson
         return (long)millis;
     }
 
-    /// <summary>As text and in milliseconds, when they agree.</summary>
+    /// <summary>Returns the deduplication window in milliseconds. Both forms may be given if they agree.</summary>
     private static long? DeduplicationWindow(TopicSettingsBody body, List<string> wrong)
     {
         if (body.DeduplicationWindow is not { } text)

@@ -4,7 +4,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Server.Api.Topics;
 
-/// <summary>Answer of GET /v1/topic/stats.</summary>
+/// <summary>The response of GET /v1/topic/stats.</summary>
 internal sealed record TopicStatsAnswer
 {
     public required IReadOnlyList<TopicStats> Topics { get; init; }
@@ -19,7 +19,7 @@ internal sealed record TopicStatsAnswer
     public int Unmeasured { get; init; }
 }
 
-/// <summary>A topic in a line.</summary>
+/// <summary>Summary statistics of a topic.</summary>
 internal sealed record TopicStats
 {
     private readonly Lock gate = new();
@@ -76,13 +76,13 @@ internal sealed record TopicStats
         + "the topic is empty or a leader did not respond.")]
     public long? LastUsedMs { get; init; }
 
-    /// <summary>Any thread.</summary>
+    /// <summary>Adds one partition's values. Thread-safe.</summary>
     public void Add(long inPartition, Result<long> size, UnixMillis? first)
     {
         lock (gate)
         {
             messages += inPartition;
-            bytes = size.IsOk ? bytes + size.Value : null; // an older node does not say
+            bytes = size.IsOk ? bytes + size.Value : null; // older nodes do not report the size
             oldest = Math.Min(oldest, first?.Value ?? long.MaxValue);
             counted++;
         }

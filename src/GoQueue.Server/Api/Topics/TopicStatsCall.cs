@@ -5,7 +5,7 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Topics;
 
-/// <summary><c>ListTopicStats</c>: between the messages of the protocol and <see cref="TopicSurvey"/>.</summary>
+/// <summary>Implements <c>ListTopicStats</c> using <see cref="TopicSurvey"/>.</summary>
 internal sealed class TopicStatsCall(TopicSurvey survey)
 {
     public async ValueTask<Result<V1.ListTopicStatsResponse>> AnswerAsync(V1.ListTopicStatsRequest request, HttpContext http)

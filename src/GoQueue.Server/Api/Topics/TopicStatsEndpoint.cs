@@ -4,7 +4,7 @@ using GoQueue.Server.Security.Tenants;
 
 namespace GoQueue.Server.Api.Topics;
 
-/// <summary><c>GET /v1/topic/stats</c>: topics in a line each, with how many messages they hold and what is wrong with them.</summary>
+/// <summary><c>GET /v1/topic/stats</c>: the message count and health of each topic.</summary>
 internal sealed class TopicStatsEndpoint(TopicSurvey survey)
 {
     private static readonly string[] Known = ["topic", "sort", .. NamePage.Parameters];

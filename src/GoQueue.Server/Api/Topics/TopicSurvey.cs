@@ -14,29 +14,36 @@ using GoQueue.Server.Security.Tenants;
 
 namespace GoQueue.Server.Api.Topics;
 
-/// <summary>Topics in a line each, for REST and gRPC alike. Asks the leaders of the partitions on the page, and those of all partitions where the order depends on them.</summary>
+/// <summary>
+/// Lists topic statistics for REST and gRPC. Queries the leaders of the page's partitions, or of all partitions if the sort order requires
+/// it.
+/// </summary>
 internal sealed class TopicSurvey(BrokerPorts broker, ITopicRequests topics, PartitionFigures figures, AccessGate access, TimeProvider time)
 {
     public const int UsualPage = 100;
 
-    /// <summary>Questions to leaders under way for one caller; other nodes take some hundred from this one.</summary>
+    /// <summary>
+    /// The maximum number of concurrent leader queries per caller. Each peer accepts a few hundred requests from this node.
+    /// </summary>
     private const int AtOnce = 16;
 
-    /// <summary>Partitions that are counted for one answer: lists are asked for again every few seconds.</summary>
+    /// <summary>The maximum number of partitions counted per response. Clients refresh listings every few seconds.</summary>
     private const int MostCounted = 2000;
 
-    /// <summary>Partitions that are asked to put topics in order.</summary>
+    /// <summary>The maximum number of partitions queried for sorting.</summary>
     private const int MostMeasured = 20_000;
 
     private const long MillisPerHour = 3_600_000;
 
-    /// <summary>A list is looked at most when something is wrong: what a leader does not say by then is left out.</summary>
+    /// <summary>
+    /// The timeout after which a leader's values are omitted. It is short because listings are used most during incidents.
+    /// </summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
-    /// <summary>For how much topics are used, which leaders look up in their logs.</summary>
+    /// <summary>The timeout for activity queries, for which leaders read their logs.</summary>
     private static readonly TimeSpan LongPatience = TimeSpan.FromSeconds(3);
 
-    /// <summary>Names in the answer are those of the cluster. Code: InvalidArgument.</summary>
+    /// <summary>Returns a page of topics with internal names. Code: InvalidArgument.</summary>
     /// <param name="only">The name of one topic; null for all that the caller may see.</param>
     public async ValueTask<Result<TopicStatsAnswer>> ListAsync(HttpContext http, NamePage page, TopicOrder order, string? only)
     {
@@ -72,7 +79,10 @@ internal sealed class TopicSurvey(BrokerPorts broker, ITopicRequests topics, Par
         return new TopicStatsAnswer { Topics = lines, NextPageToken = content.Next, Total = content.Total, Unmeasured = measures is null ? 0 : shown.Count(topic => measures.OfWhole(topic) is null) };
     }
 
-    /// <summary>Where a topic stands that keeps nothing: what retention has removed was written before its time. In whole hours, so that pages go on where they ended.</summary>
+    /// <summary>
+    /// Returns the idle sort key of an empty topic, whose last write must precede the retention period. Rounded to whole hours to keep
+    /// pagination stable.
+    /// </summary>
     private static long EmptySince(TopicImage topic, long now) =>
         Math.Max(topic.Created.Value, topic.Settings.RetentionMillis < 0 ? 0 : now - (now % MillisPerHour) - topic.Settings.RetentionMillis);
 
@@ -104,7 +114,7 @@ internal sealed class TopicSurvey(BrokerPorts broker, ITopicRequests topics, Par
         }
     }
 
-    /// <param name="join">Makes the figure of a topic of those of its partitions.</param>
+    /// <param name="join">Combines partition values into the topic's value.</param>
     private async Task<Measures> MeasureAsync(IEnumerable<TopicImage> all, Func<TopicPartition, CancellationToken, ValueTask<Result<long>>> measure, Func<long, long, long> join, TimeSpan patience, CancellationToken gone)
     {
         Measures measures = new();
@@ -118,7 +128,7 @@ internal sealed class TopicSurvey(BrokerPorts broker, ITopicRequests topics, Par
         return measures;
     }
 
-    /// <summary>Some at a time, as long as there is patience: what is not answered by then is said to be unknown.</summary>
+    /// <summary>Runs queries with bounded concurrency. Values still missing at the timeout are reported as unknown.</summary>
     private async Task AskAsync<T>(IEnumerable<T> all, Func<T, CancellationToken, ValueTask> ask, TimeSpan patience, CancellationToken gone)
     {
         using CancellationTokenSource over = new(patience, time);
@@ -129,14 +139,14 @@ internal sealed class TopicSurvey(BrokerPorts broker, ITopicRequests topics, Par
         }
         catch (OperationCanceledException) when (!gone.IsCancellationRequested)
         {
-            // the time is over
+            // Timed out.
         }
     }
 
-    /// <summary>One figure for each topic, and how many of its partitions have answered.</summary>
+    /// <summary>The aggregated value of each topic, and the number of partitions that responded.</summary>
     private sealed class Measures : ConcurrentDictionary<TopicId, (long Value, int Partitions)>
     {
-        /// <summary>Null unless all have.</summary>
+        /// <summary>Returns the topic's value, or null unless all its partitions responded.</summary>
         public long? OfWhole(TopicImage topic) => TryGetValue(topic.Id, out (long Value, int Partitions) known) && known.Partitions == topic.Partitions.Count ? known.Value : null;
     }
 }

@@ -4,12 +4,14 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Topics;
 
-/// <summary>Settings of a topic that are to have their defaults again, by name.</summary>
+/// <summary>Resets named topic settings to their defaults.</summary>
 internal static class UnsetSettings
 {
-    /// <summary>The changes, above the defaults of what is unset. Code: InvalidConfiguration.</summary>
-    /// <param name="names">Those of JSON or of the protocol, in any letter case.</param>
-    /// <param name="defaults">What a topic gets that is created now.</param>
+    /// <summary>
+    /// Combines the defaults of the unset settings with the explicit changes, which take precedence. Code: InvalidConfiguration.
+    /// </summary>
+    /// <param name="names">JSON or protobuf field names, case-insensitive.</param>
+    /// <param name="defaults">The current defaults for new topics.</param>
     public static Result<TopicSettingsPatch> Below(TopicSettingsPatch changes, IReadOnlyCollection<string> names, TopicSettings defaults)
     {
         if (names.Count == 0)

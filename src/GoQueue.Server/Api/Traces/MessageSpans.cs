@@ -5,21 +5,21 @@ using GoQueue.Broker.Tracing;
 namespace GoQueue.Server.Api.Traces;
 
 /// <summary>
-/// Makes spans of recorded steps: <c>store</c> from receiving to replication, <c>deliver</c> from a lease to what became of it. They belong to the trace of the message's producer and link to its span and
-/// to the delivery before (docs/rules.md W4, W7). One thread.
+/// Converts trace events into spans: <c>store</c> from receipt to replication, and <c>deliver</c> from a lease to its outcome. Spans belong
+/// to the producer's trace and link to the producer's span and the previous delivery (docs/rules.md W4, W7). Not thread-safe.
 /// </summary>
 internal sealed class MessageSpans : IDisposable
 {
     public const string SourceName = "GoQueue.Broker.Messages";
 
-    /// <summary>Messages whose next span is awaited. Beyond that the oldest are forgotten: their next span has no link, or no beginning.</summary>
+    /// <summary>The maximum number of tracked messages. The oldest are evicted, so their next span lacks a link or a start.</summary>
     private const int MaxKnown = 100_000;
 
     private readonly ActivitySource source = new(SourceName);
     private readonly Dictionary<(string Log, long Offset), Known> messages = [];
     private readonly Queue<(string, long)> order = new();
 
-    /// <summary>True when a span ended with the step.</summary>
+    /// <summary>Processes an event. Returns true if it completed a span.</summary>
     public bool Add(TraceLine step, long offset)
     {
         Known known = Find(step, offset);
@@ -119,12 +119,12 @@ internal sealed class MessageSpans : IDisposable
         return known;
     }
 
-    /// <param name="place">As a trace id.</param>
+    /// <param name="place">The message's log and offset, encoded as a trace ID.</param>
     private Known? FindBefore(string place) =>
         place.Length == 32 && long.TryParse(place[16..], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out long offset) ? messages.GetValueOrDefault((place[..16], offset)) : null;
 
-    /// <summary>A message between two spans.</summary>
-    /// <param name="own">Its trace while no producer has given it one.</param>
+    /// <summary>The state kept for a message between spans.</summary>
+    /// <param name="own">The trace ID to use if the producer supplied none.</param>
     private sealed class Known(ActivityTraceId own)
     {
         public ActivityContext Parent { get; set; } = new(own, default, ActivityTraceFlags.Recorded, isRemote: true);

@@ -7,12 +7,15 @@ using OpenTelemetry.Trace;
 
 namespace GoQueue.Server.Api.Traces;
 
-/// <summary>Recorded steps as spans for a collector that takes OTLP: Jaeger, Tempo, the OpenTelemetry collector. <see cref="MessageSpans"/> makes the spans.</summary>
+/// <summary>
+/// Exports trace events as spans to an OTLP collector, such as Jaeger, Tempo or the OpenTelemetry Collector. <see cref="MessageSpans"/>
+/// creates the spans.
+/// </summary>
 internal sealed class SpanOutput : TraceOutput
 {
     private const int MaxSpans = 8192;
 
-    /// <summary>How long spans gather for one request.</summary>
+    /// <summary>How long spans are batched for one export request.</summary>
     private const int GatherMillis = 500;
 
     private readonly TracerProvider provider;
@@ -26,7 +29,7 @@ internal sealed class SpanOutput : TraceOutput
         exporter = new CountingExporter(this, new OtlpExporterOptions { Endpoint = endpoint, Protocol = protocol });
         provider = Sdk.CreateTracerProviderBuilder()
             .ConfigureResource(resource => resource.AddService("goqueue", serviceInstanceId: node, autoGenerateServiceInstanceId: false))
-            .SetSampler(new AlwaysOnSampler()) // the topic has chosen already
+            .SetSampler(new AlwaysOnSampler()) // the topic's sampling was already applied
             .AddSource(MessageSpans.SourceName)
             .AddProcessor(new BatchActivityExportProcessor(exporter, MaxSpans, GatherMillis))
             .Build();
@@ -59,10 +62,10 @@ internal sealed class SpanOutput : TraceOutput
     protected override void Close()
     {
         spans.Dispose();
-        provider.Dispose(); // sends what is left, within the time of a request
+        provider.Dispose(); // exports the remaining spans within one request timeout
     }
 
-    /// <summary>Tells what became of the spans.</summary>
+    /// <summary>Counts exported and dropped spans.</summary>
     private sealed class CountingExporter(SpanOutput output, OtlpExporterOptions options) : OtlpTraceExporter(options)
     {
         private long failed;

@@ -1,6 +1,6 @@
 namespace GoQueue.Server.Api.Traces;
 
-/// <summary>Recorded steps as lines on standard output, for whoever collects the output of containers. Logs go to standard error.</summary>
+/// <summary>Writes trace events as lines to standard output, for container log collectors. Logs go to standard error.</summary>
 internal sealed class StandardOutput() : TraceOutput("traces-stdout")
 {
     private readonly Stream output = Console.OpenStandardOutput();

@@ -7,7 +7,9 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Traces;
 
-/// <summary>The recorded lives of messages in the messages of the protocol, for gRPC and REST. They tell keys: so each caller gets what happened in topics that it may read.</summary>
+/// <summary>
+/// Serves message traces for gRPC and REST. Traces reveal message keys, so callers see only events from topics that they may consume.
+/// </summary>
 internal sealed class TraceAdmin(BrokerPorts broker, AccessGate access)
 {
     public const int DefaultLimit = 20;
@@ -82,11 +84,11 @@ internal sealed class TraceAdmin(BrokerPorts broker, AccessGate access)
         },
     };
 
-    /// <summary>Null for everything.</summary>
+    /// <summary>Returns the caller's topic filter, or null if all topics are visible.</summary>
     private Func<string, bool>? MaySee(HttpContext http) =>
         access.IsOn ? topic => access.Decide(http.Caller(), AccessActions.Consume, ResourceKind.Topic, topic).IsAllowed : null;
 
-    /// <summary>The numbers of the protocol are ours and one.</summary>
+    /// <summary>Converts a trace. The protobuf enum values are the internal values plus one.</summary>
     private static V1.MessageTrace ToWire(MessageTrace trace)
     {
         V1.MessageTrace wire = new()

@@ -5,7 +5,7 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Traces;
 
-/// <summary>The description of the endpoints for the recorded lives of messages.</summary>
+/// <summary>OpenAPI descriptions of the message trace endpoints.</summary>
 internal static class TraceDocs
 {
     private const string Traces = "Traces";

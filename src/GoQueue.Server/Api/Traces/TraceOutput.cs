@@ -4,14 +4,15 @@ using GoQueue.Broker.Tracing;
 namespace GoQueue.Server.Api.Traces;
 
 /// <summary>
-/// Passes recorded steps on to somewhere that may be slow or away. It has a thread of its own and a bounded queue: what does not fit is dropped and counted, and nobody waits.
+/// Exports trace events to a destination that may be slow or down, using a dedicated thread and a bounded queue. Never blocks callers;
+/// overflow is dropped and counted.
 /// </summary>
 internal abstract class TraceOutput : ITraceExporter, IDisposable
 {
-    /// <summary>Writes of up to a mebibyte; each holds what was recorded in a tenth of a second.</summary>
+    /// <summary>The queue capacity in writes. Each holds 100 ms of events, up to 1 MiB.</summary>
     private const int MaxWaiting = 64;
 
-    /// <summary>What waits at a stop gets so long; the files have it anyway.</summary>
+    /// <summary>How long shutdown waits for queued events. The node's trace files contain them regardless.</summary>
     private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(1);
 
     private readonly BlockingCollection<byte[]> waiting = new(MaxWaiting);
@@ -25,10 +26,10 @@ internal abstract class TraceOutput : ITraceExporter, IDisposable
         thread.Start();
     }
 
-    /// <summary>Steps, or spans made of them, that arrived.</summary>
+    /// <summary>The number of events or spans exported.</summary>
     public long Passed => Volatile.Read(ref passed);
 
-    /// <summary>Those that did not.</summary>
+    /// <summary>The number of events or spans dropped.</summary>
     public long Dropped => Volatile.Read(ref dropped);
 
     public void Export(ReadOnlySpan<byte> lines)
@@ -53,7 +54,7 @@ internal abstract class TraceOutput : ITraceExporter, IDisposable
 
     protected void Drop(long count) => Interlocked.Add(ref dropped, count);
 
-    /// <summary>May block. Counts what it passes on and drops.</summary>
+    /// <summary>Exports events and counts them as passed or dropped. May block.</summary>
     /// <param name="lines">JSON objects, each ended by a line feed.</param>
     protected abstract void Write(byte[] lines);
 
@@ -71,7 +72,7 @@ internal abstract class TraceOutput : ITraceExporter, IDisposable
             }
             catch (IOException)
             {
-                Drop(lines.AsSpan().Count((byte)'\n')); // a pipe that nobody reads any more
+                Drop(lines.AsSpan().Count((byte)'\n')); // broken pipe
             }
         }
     }

@@ -5,10 +5,10 @@ using OpenTelemetry.Exporter;
 
 namespace GoQueue.Server.Api.Traces;
 
-/// <summary>The places beside the node's own files to which recorded steps go.</summary>
+/// <summary>The configured exporters of trace events, in addition to the node's own files.</summary>
 internal sealed class TraceOutputs
 {
-    /// <summary>Where collectors take spans over HTTP, unless the address has a path.</summary>
+    /// <summary>The OTLP/HTTP path used if the collector URL has none.</summary>
     private const string HttpPath = "/v1/traces";
 
     public TraceOutputs(TracingOptions options, NodeId node, BrokerMetrics metrics)

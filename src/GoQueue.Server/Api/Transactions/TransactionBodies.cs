@@ -20,7 +20,7 @@ internal sealed record BeginBody
     public int? TimeoutMs { get; init; }
 }
 
-/// <summary>The three values that name a transaction, as begin answered them. Body of commit and abort.</summary>
+/// <summary>Body of commit and abort: the three values from the begin response that identify a transaction.</summary>
 internal record TransactionBody
 {
     [JsonRequired]

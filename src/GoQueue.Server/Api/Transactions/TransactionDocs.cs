@@ -7,7 +7,7 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Transactions;
 
-/// <summary>The description of everything below <c>/v1/transactions</c>, and of the producers that go with it.</summary>
+/// <summary>OpenAPI descriptions of <c>/v1/transactions</c> and the related producer endpoints.</summary>
 internal static class TransactionDocs
 {
     private const string Transactions = "Transactions";
@@ -127,7 +127,7 @@ internal static class TransactionDocs
     };
 }
 
-/// <summary>Body of POST /v1/transactions/publish, for the description: it is read without such an object.</summary>
+/// <summary>The body of POST /v1/transactions/publish. Used only for OpenAPI; the endpoint parses the JSON directly.</summary>
 internal sealed record TransactionPublishBody : PublishBody
 {
     public required string TransactionalId { get; init; }
@@ -139,7 +139,7 @@ internal sealed record TransactionPublishBody : PublishBody
     public required string Topic { get; init; }
 }
 
-/// <summary>A transaction that was ended.</summary>
+/// <summary>A committed or aborted transaction.</summary>
 internal sealed record EndedAnswer
 {
     public required string TransactionalId { get; init; }

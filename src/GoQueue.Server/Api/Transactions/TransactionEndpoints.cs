@@ -25,7 +25,7 @@ internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker,
         }
     }
 
-    /// <summary>Only what names the transaction, so that scripts can send the answer back as it is with what they add.</summary>
+    /// <summary>Returns only the identifying fields, so that scripts can extend the response and send it as a request body.</summary>
     private static V1.Transaction Named(TransactionImage begun) => new() { TransactionalId = begun.Name, ProducerId = begun.ProducerId.Value, Epoch = begun.Epoch };
 
     public Task CommitAsync(HttpContext context) => EndAsync(context, isCommit: true);
@@ -104,7 +104,7 @@ internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker,
         await JsonReply.AnswerAsync(context, await producers.InitAsync(context.RequestAborted), static response => response);
     }
 
-    /// <summary>The answer says what was asked for, so that a repeat gets the same.</summary>
+    /// <summary>Commits or aborts a transaction. The response echoes the request, so a retry gets the same response.</summary>
     private async Task EndAsync(HttpContext context, bool isCommit)
     {
         if (await rest.ReadAsync(context, TransactionJson.Strict.TransactionBody) is not { } body)
@@ -134,7 +134,7 @@ internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker,
         }
     }
 
-    /// <summary>False: the problem is answered already.</summary>
+    /// <summary>Validates the transaction. Returns false if an error response was sent.</summary>
     private async ValueTask<bool> EnterAsync(HttpContext context, TransactionBody body)
     {
         Error refused = await broker.Api.Transactions.CheckAsync(body.ToReference(), context.RequestAborted);

@@ -11,10 +11,12 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Transactions;
 
-/// <summary>Between what the broker says of transactions and the messages of the protocol, which are the answers of REST too.</summary>
+/// <summary>Maps the broker's transaction types to and from the protobuf messages that gRPC and REST share.</summary>
 internal sealed class TransactionMapping(BrokerPorts broker, AccessGate access, TimeProvider time)
 {
-    /// <summary>Partitions of one transaction whose leaders are asked for a description; of more, the first.</summary>
+    /// <summary>
+    /// The maximum number of partitions whose leaders are queried to describe a transaction. Later partitions are skipped.
+    /// </summary>
     private const int MaxAsked = 100;
 
     /// <summary>
@@ -55,7 +57,7 @@ internal sealed class TransactionMapping(BrokerPorts broker, AccessGate access, 
         _ => V1.TransactionState.Aborting,
     };
 
-    /// <summary>The oldest first.</summary>
+    /// <summary>Lists the open transactions, oldest first.</summary>
     public V1.TransactionsListResponse ToWire(TransactionRegistry transactions) =>
         new() { Transactions = { transactions.Open.OrderBy(static one => (one.StartedAt.Value, one.ProducerId.Value)).Select(ToWire) } };
 
@@ -67,7 +69,9 @@ internal sealed class TransactionMapping(BrokerPorts broker, AccessGate access, 
         TransactionalIds = transactions.Count,
     };
 
-    /// <summary>Aborts what is open, for an operator. Codes: those of the port, PreconditionFailed (another transaction has been begun since).</summary>
+    /// <summary>
+    /// Aborts an open transaction on an operator's request. Codes: those of the broker, PreconditionFailed (a newer transaction has begun).
+    /// </summary>
     public async ValueTask<Result<V1.TransactionsCancelResponse>> CancelAsync(V1.TransactionsCancelRequest request, CancellationToken cancellationToken)
     {
         if (request.HasEpoch)
@@ -106,7 +110,9 @@ internal sealed class TransactionMapping(BrokerPorts broker, AccessGate access, 
             ];
     }
 
-    /// <summary>With what the leaders of its partitions say of their readers. Codes: UnknownTransaction, MetadataUnavailable.</summary>
+    /// <summary>
+    /// Describes a transaction, including how far it blocks consumers in each partition. Codes: UnknownTransaction, MetadataUnavailable.
+    /// </summary>
     public async ValueTask<Result<V1.TransactionsDescribeResponse>> DescribeAsync(string transactionalId, CancellationToken cancellationToken)
     {
         if (!(await broker.Api.Transactions.ListAsync(cancellationToken)).TryGet(out TransactionRegistry? all, out Error error))

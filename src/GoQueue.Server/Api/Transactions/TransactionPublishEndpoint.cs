@@ -94,7 +94,7 @@ internal sealed class TransactionPublishEndpoint(RestContext rest, BrokerPorts b
                     $"the message exceeds the limit of {topic.Settings.MaxMessageBytes} bytes of topic {topic.Name}");
             }
 
-            // A delayed message is enlisted as what it is, and joins no transaction when it is delivered.
+            // A delayed message joins the transaction when it is scheduled. Its batch is not transactional on delivery.
             SharedBuffer batch = deliverAt is null ? scratch.Builder.Build(transaction.Producer.Id, transaction.Producer.Epoch, -1) : scratch.Builder.Build();
             return new PreparedMessage(transaction, topic.Name, partition, batch, deliverAt, message.Partition is null ? topic.Partitions.Count : 0);
         }

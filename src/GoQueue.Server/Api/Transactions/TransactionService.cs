@@ -14,7 +14,7 @@ namespace GoQueue.Server.Api.Transactions;
 /// <summary>The handlers of the transaction calls.</summary>
 internal sealed class TransactionService(BrokerPorts broker, TransactionMapping mapping, GroupMapping partitions)
 {
-    /// <summary>How often producers are told to be heard of: ten times in a session.</summary>
+    /// <summary>The heartbeat interval sent to producers: one tenth of the default session timeout.</summary>
     public const int HeartbeatMillis = 3000;
 
     public async ValueTask<Result<V1.TransactionsBeginResponse>> BeginAsync(V1.TransactionsBeginRequest request, HttpContext http, CancellationToken cancellationToken)

@@ -2,18 +2,18 @@ using GoQueue.Certificates;
 
 namespace GoQueue.Server.Configuration.Credentials;
 
-/// <summary>Which files a certificate is read from.</summary>
-/// <param name="Section">Of the options that name them.</param>
+/// <summary>The file paths of a certificate.</summary>
+/// <param name="Section">The configuration section that names the files.</param>
 /// <param name="Certificate">PEM with its chain, or PFX.</param>
-/// <param name="Key">Null when it is beside the certificate.</param>
-/// <param name="Password">Null when neither needs one.</param>
-/// <param name="Authorities">Null when nobody is asked for a certificate.</param>
+/// <param name="Key">The private key file; null if the key is in the certificate file.</param>
+/// <param name="Password">The password file; null if none is needed.</param>
+/// <param name="Authorities">The CA file; null if no certificate is requested from the other side.</param>
 internal sealed record CertificateNames(string Section, string Certificate, string? Key, string? Password, string? Authorities)
 {
-    /// <exception cref="CertificateException">One cannot be read.</exception>
+    /// <exception cref="CertificateException">A file cannot be read.</exception>
     public IReadOnlyList<StoredFile?> Read() => [.. new[] { Certificate, Key, Password, Authorities }.Select(static path => path is null ? null : StoredFile.Read(path))];
 
-    /// <summary>The file with the private key when every user of this machine can read it and no password protects it; else null.</summary>
+    /// <summary>Returns the private key's path if it is world-readable and has no password; otherwise null.</summary>
     public string? FindOpenKey()
     {
         string path = Key ?? Certificate;
@@ -22,12 +22,13 @@ internal sealed record CertificateNames(string Section, string Certificate, stri
             return null;
         }
 
-        string file = File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path; // secrets of Kubernetes are links, whose own mode means nothing
+        // Kubernetes mounts secrets as symlinks, whose own mode is irrelevant.
+        string file = File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path;
         return (File.GetUnixFileMode(file) & UnixFileMode.OtherRead) == 0 ? null : path;
     }
 
-    /// <summary>Puts together what <see cref="Read"/> found.</summary>
-    /// <exception cref="CertificateException">The files are not what they should be, or do not belong together.</exception>
+    /// <summary>Builds credentials from the files that <see cref="Read"/> returned.</summary>
+    /// <exception cref="CertificateException">The files are invalid or do not match each other.</exception>
     public static TlsCredentials Join(IReadOnlyList<StoredFile?> files) =>
         new(KeyPair.Read(files[0]!, files[1], files[2]), files[3] is { } trusted ? GoQueue.Certificates.Authorities.Read(trusted) : null);
 }

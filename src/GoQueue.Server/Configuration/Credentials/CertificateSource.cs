@@ -4,7 +4,7 @@ using GoQueue.Certificates;
 namespace GoQueue.Server.Configuration.Credentials;
 
 /// <summary>
-/// A certificate that is replaced while the node runs: its files are looked at now and then. What cannot be used changes nothing, and is told.
+/// A certificate that is reloaded at runtime by polling its files. Unusable files are reported, and the current certificate stays in use.
 /// </summary>
 internal sealed class CertificateSource
 {
@@ -13,12 +13,12 @@ internal sealed class CertificateSource
     private readonly Lock looking = new();
     private volatile TlsCredentials current;
     private volatile string? problem;
-    private string used; // what the files held when the current credentials were made
-    private string seen; // what they held at the last look
+    private string used; // hash of the files from which the current credentials were loaded
+    private string seen; // hash of the files at the last poll
 
     /// <param name="names">The files.</param>
-    /// <param name="flawOf">Why new credentials must not take the place of those in use; null when they may.</param>
-    /// <exception cref="CertificateException">They cannot be used.</exception>
+    /// <param name="flawOf">Validates replacement credentials. Returns an error message, or null to accept them.</param>
+    /// <exception cref="CertificateException">The files cannot be used.</exception>
     public CertificateSource(CertificateNames names, Func<TlsCredentials, string?> flawOf)
     {
         this.names = names;
@@ -33,15 +33,15 @@ internal sealed class CertificateSource
 
     public TlsCredentials Current => current;
 
-    /// <summary>Why what the files hold now is not in use; null when it is.</summary>
+    /// <summary>Why the files' current content is not in use; null if it is.</summary>
     public string? Problem => problem;
 
-    /// <summary>See <see cref="CertificateNames.FindOpenKey"/>; as it is now.</summary>
+    /// <summary>Checks the key file's current permissions; see <see cref="CertificateNames.FindOpenKey"/>.</summary>
     public string? FindOpenKey() => names.FindOpenKey();
 
     /// <summary>
-    /// Takes up what the files hold when that has changed and can be used; else the node goes on with what it has. Connections that are there stay. Key, certificate and
-    /// authorities are rarely replaced at one instant, so a change counts once two looks in a row have found the same.
+    /// Reloads the credentials if the files have changed and are usable. Existing connections stay open. The key, certificate and CA files
+    /// are rarely replaced atomically, so a change applies only after two consecutive polls agree.
     /// </summary>
     public void Look(ILogger log)
     {
@@ -69,7 +69,7 @@ internal sealed class CertificateSource
         }
     }
 
-    /// <summary>Null when they are in use now, else what is wrong with them.</summary>
+    /// <summary>Activates new credentials. Returns an error message, or null on success.</summary>
     private string? Take(IReadOnlyList<StoredFile?> files, string mark)
     {
         try

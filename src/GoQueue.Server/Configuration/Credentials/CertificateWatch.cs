@@ -2,20 +2,22 @@ using System.Diagnostics.Metrics;
 
 namespace GoQueue.Server.Configuration.Credentials;
 
-/// <summary>Looks at the files of every certificate while the node runs, and tells metrics and health how long they last.</summary>
+/// <summary>Polls all certificate files and reports their expiry through metrics and health checks.</summary>
 internal sealed class CertificateWatch(ServerOptions options, IMeterFactory meters, TimeProvider time, ILoggerFactory logging) : IHostedService, IAsyncDisposable
 {
-    /// <summary>They are renewed days ahead; watching for changes is no use, since many file systems tell nothing.</summary>
+    /// <summary>
+    /// The polling interval. Certificates are renewed days in advance, and many file systems provide no change notifications.
+    /// </summary>
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(10);
 
-    /// <summary>Long enough for somebody who is on holiday.</summary>
+    /// <summary>The expiry warning period, long enough to cover an operator's vacation.</summary>
     private static readonly TimeSpan Soon = TimeSpan.FromDays(14);
 
     private readonly IReadOnlyList<CertificateSource> sources = options.Tls.Sources;
     private readonly ILogger log = logging.CreateLogger("GoQueue.Tls");
     private ITimer? looking;
 
-    /// <summary>Why a new certificate must not take the place of another: nobody would accept it now.</summary>
+    /// <summary>Returns an error message if a certificate is expired or not yet valid, and so must not replace the current one.</summary>
     public static string? FlawNow(TlsCredentials credentials) =>
         credentials.Expires <= DateTimeOffset.UtcNow ? $"the certificate expired at {credentials.Expires:u}"
         : credentials.Begins > DateTimeOffset.UtcNow ? $"the certificate is not valid before {credentials.Begins:u}"
@@ -63,7 +65,7 @@ internal sealed class CertificateWatch(ServerOptions options, IMeterFactory mete
         }
     }
 
-    /// <summary>What somebody should see to.</summary>
+    /// <summary>Returns the certificate problems that need an operator's attention.</summary>
     public IEnumerable<string> Warnings()
     {
         foreach (CertificateSource source in sources)
@@ -89,7 +91,7 @@ internal sealed class CertificateWatch(ServerOptions options, IMeterFactory mete
         }
     }
 
-    /// <summary>Whole days that each certificate still lasts, by section; negative once it is over. Null without TLS.</summary>
+    /// <summary>Returns the whole days until each certificate expires, by section; negative if expired. Null without TLS.</summary>
     public IReadOnlyDictionary<string, int>? Days() => sources.Count == 0 ? null : sources.ToDictionary(static source => source.Section, DaysLeft, StringComparer.Ordinal);
 
     private int DaysLeft(CertificateSource source) => (int)Math.Floor((source.Current.Expires - time.GetUtcNow()).TotalDays);

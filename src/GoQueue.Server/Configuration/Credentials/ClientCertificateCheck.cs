@@ -1,5 +1,5 @@
 namespace GoQueue.Server.Configuration.Credentials;
 
-/// <summary>What was found out about a client's certificate when its connection began.</summary>
-/// <param name="Flaw">Why it is not accepted; null when it is, or when there need not be one.</param>
+/// <summary>The result of validating a client certificate during the handshake.</summary>
+/// <param name="Flaw">The reason for rejection; null if the certificate is valid or not required.</param>
 internal sealed record ClientCertificateCheck(string? Flaw);

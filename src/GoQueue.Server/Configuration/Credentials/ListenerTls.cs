@@ -10,18 +10,18 @@ namespace GoQueue.Server.Configuration.Credentials;
 /// TLS for clients. Every connection takes the newest certificate. With authorities for clients, a certificate that a request brings
 /// (<see cref="ConnectionInfo.ClientCertificate"/>) was made by one of them and is valid; <see cref="Protocols.Connections.ClientDoor"/> keeps out anything else.
 /// </summary>
-/// <param name="source">The certificate of this side, and the authorities for clients.</param>
-/// <param name="isCertificateRequired">Clients without a certificate are refused, too.</param>
+/// <param name="source">The server certificate and the client CAs.</param>
+/// <param name="isCertificateRequired">Whether clients without a certificate are rejected.</param>
 internal sealed class ListenerTls(CertificateSource source, bool isCertificateRequired)
 {
     public CertificateSource Source => source;
 
-    /// <exception cref="CertificateException">A file is not what it should be, or key and certificate do not belong together.</exception>
+    /// <exception cref="CertificateException">A file is invalid, or the key does not match the certificate.</exception>
     public static ListenerTls Load(CertificateNames names, bool isCertificateRequired) => new(new CertificateSource(names, CertificateWatch.FlawNow), isCertificateRequired);
 
-    /// <param name="protocols">What the listener speaks, the best first.</param>
-    /// <param name="patience">For the handshake.</param>
-    /// <param name="log">Told of clients that are refused.</param>
+    /// <param name="protocols">The ALPN protocols, in order of preference.</param>
+    /// <param name="patience">The handshake timeout.</param>
+    /// <param name="log">Logs rejected clients.</param>
     public TlsHandshakeCallbackOptions ToOptions(List<SslApplicationProtocol> protocols, TimeSpan patience, ILogger log) => new()
     {
         HandshakeTimeout = patience,
@@ -43,7 +43,7 @@ internal sealed class ListenerTls(CertificateSource source, bool isCertificateRe
         };
     }
 
-    /// <summary>A handshake that fails tells the client nothing, so this one succeeds, and its requests are refused with the reason.</summary>
+    /// <summary>Records the validation result and lets the handshake succeed, so that requests can be rejected with a reason.</summary>
     private static bool Note(ConnectionContext connection, string? flaw, ILogger log)
     {
         connection.Features.Set(new ClientCertificateCheck(flaw));

@@ -5,18 +5,18 @@ using GoQueue.Certificates;
 namespace GoQueue.Server.Configuration.Credentials;
 
 /// <summary>
-/// Mutual TLS between nodes: each side shows a certificate, and takes the other's only when it chains to the configured authority. That authority
-/// is the cluster's own: whoever it certifies is a node. Names in certificates are not compared with host names, because nodes move.
+/// Mutual TLS between nodes. Each side accepts only certificates that chain to the cluster's own CA, and any such certificate identifies a
+/// node. Host names are not verified, because nodes move.
 /// </summary>
 internal sealed class PeerTls(CertificateSource source)
 {
-    /// <summary>Reads the files: the certificate (with intermediates after it), its key, the authorities.</summary>
-    /// <exception cref="CertificateException">A file is not what it should be, or key and certificate do not belong together.</exception>
+    /// <summary>Loads the certificate chain, its private key and the CA certificates.</summary>
+    /// <exception cref="CertificateException">A file is invalid, or the key does not match the certificate.</exception>
     public static PeerTls Load(CertificateNames names) => new(new CertificateSource(names, static credentials => credentials.FlawAmongNodes()));
 
     public CertificateSource Source => source;
 
-    /// <summary>Why a handshake failed. The framework's own failures only point to what is inside them.</summary>
+    /// <summary>Returns the cause of a handshake failure. The framework's messages often only refer to the inner exception.</summary>
     public static string ReasonOf(AuthenticationException failure) =>
         failure.InnerException is { } cause && failure.Message.Contains("see inner exception", StringComparison.Ordinal) ? cause.Message : failure.Message;
 

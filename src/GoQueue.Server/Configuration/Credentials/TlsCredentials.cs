@@ -4,13 +4,13 @@ using GoQueue.Certificates;
 
 namespace GoQueue.Server.Configuration.Credentials;
 
-/// <summary>A certificate with its key, and the authorities that others are checked against, as the files had them at one time.</summary>
+/// <summary>A snapshot of a certificate, its private key and the trusted CAs.</summary>
 internal sealed class TlsCredentials(KeyPair pair, Authorities? authorities)
 {
-    /// <summary>What this node shows.</summary>
+    /// <summary>The certificate that this node presents.</summary>
     public SslStreamCertificateContext Own { get; } = SslStreamCertificateContext.Create(pair.Certificate, pair.Chain, offline: true);
 
-    /// <summary>Null when nobody is asked for a certificate.</summary>
+    /// <summary>The trusted CAs; null if no certificate is requested from the other side.</summary>
     public Authorities? Authorities => authorities;
 
     /// <summary>The DNS names that the certificate is issued for.</summary>
@@ -21,13 +21,13 @@ internal sealed class TlsCredentials(KeyPair pair, Authorities? authorities)
 
     public DateTimeOffset Begins { get; } = new(pair.Certificate.NotBefore);
 
-    /// <summary>Null when other nodes with the same authorities take this certificate now, else why they do not.</summary>
+    /// <summary>Returns why peers with the same CAs would reject this certificate now, or null.</summary>
     public string? FlawAmongNodes() => authorities?.FlawOf(pair.Certificate, pair.Chain);
 
-    /// <summary>Null when the other side's certificate is accepted, else why it is not.</summary>
-    /// <param name="shown">Null when it showed none.</param>
-    /// <param name="chain">What came with it.</param>
-    /// <param name="use">What it has to be meant for; null for anything.</param>
+    /// <summary>Validates the remote certificate. Returns an error message, or null if it is accepted.</summary>
+    /// <param name="shown">The presented certificate, or null.</param>
+    /// <param name="chain">The presented chain.</param>
+    /// <param name="use">The required key usage; null for any.</param>
     public string? FlawOf(X509Certificate? shown, X509Chain? chain, CertificateUse? use = null) =>
         shown is not X509Certificate2 certificate ? "no certificate was presented"
         : authorities is null ? "no CA is configured to verify the certificate"

@@ -6,8 +6,8 @@ using GoQueue.Storage.Directories;
 namespace GoQueue.Server.Hosting.DataDirectory;
 
 /// <summary>
-/// The right to use a data directory: it is locked by this process, it belongs to this node, and its layout is one this program knows.
-/// Nothing in the directory is touched before all three are sure. Dispose it last: then another process may start on it.
+/// Exclusive ownership of a data directory: this process holds its lock, it belongs to this node, and its layout is supported. Its contents
+/// are not touched until all three are verified. Dispose the claim last, because that lets another process use the directory.
 /// </summary>
 internal sealed class DataDirectoryClaim : IDisposable
 {
@@ -28,7 +28,7 @@ internal sealed class DataDirectoryClaim : IDisposable
 
     public DataDirectoryIdentity Identity { get; }
 
-    /// <summary>What is open in it.</summary>
+    /// <summary>Tracks the open files in the directory.</summary>
     public OpenFiles Files { get; }
 
     /// <exception cref="StartRefusedException">The directory cannot be used; the message says why and what to do.</exception>
@@ -51,7 +51,7 @@ internal sealed class DataDirectoryClaim : IDisposable
         }
     }
 
-    /// <exception cref="StartRefusedException">As above.</exception>
+    /// <exception cref="StartRefusedException">The directory cannot be used; the message says why and what to do.</exception>
     public static DataDirectoryClaim Take(ILogDirectory directory, NodeId node, UnixMillis now, OpenFiles? files = null)
     {
         IDisposable held;
@@ -117,7 +117,7 @@ internal sealed class DataDirectoryClaim : IDisposable
                 + "from a copy, or set --data to another directory.");
     }
 
-    /// <summary>The first start. A directory that has logs but no identity is not ours to adopt.</summary>
+    /// <summary>Creates the identity at first start. Rejects a directory that has data but no identity.</summary>
     private static DataDirectoryIdentity Make(ILogDirectory directory, NodeId node, UnixMillis now)
     {
         string[] strangers = [.. directory.List().Select(entry => entry.Name).Where(static name => name is not (LockName or TemporaryName or "lost+found"))];
@@ -130,7 +130,7 @@ internal sealed class DataDirectoryClaim : IDisposable
         }
 
         DataDirectoryIdentity identity = new(DataDirectoryIdentity.CurrentLayout, node, Guid.NewGuid(), now);
-        directory.Delete(TemporaryName); // left behind by a crash in the middle of this
+        directory.Delete(TemporaryName); // left over if an earlier attempt crashed
         using (ILogFile file = directory.Create(TemporaryName))
         {
             file.Write(0, identity.Encode());

@@ -6,13 +6,13 @@ using GoQueue.Core;
 namespace GoQueue.Server.Hosting.DataDirectory;
 
 /// <summary>
-/// Whose data a directory holds and in which layout: the file <c>node.identity</c>, written once at the first start and checked at every
-/// one (docs/internals/data-directory.md). It keeps a node from opening what another node or a newer version wrote.
+/// The contents of <c>node.identity</c>: the owner and layout of a data directory (docs/internals/data-directory.md). Written at first
+/// start and checked at every start, so a node never opens the data of another node or a newer version.
 /// </summary>
 /// <param name="LayoutVersion">Version of everything below the directory; raised when an older program could misread it.</param>
 /// <param name="Node">The node that owns the directory.</param>
-/// <param name="Incarnation">Drawn when the directory was made: a wiped disk comes back as another incarnation.</param>
-/// <param name="Created">When the directory was made.</param>
+/// <param name="Incarnation">A random ID generated with the directory. A wiped disk gets a new one.</param>
+/// <param name="Created">When the directory was created.</param>
 internal sealed record DataDirectoryIdentity(int LayoutVersion, NodeId Node, Guid Incarnation, UnixMillis Created)
 {
     public const string FileName = "node.identity";
@@ -20,7 +20,7 @@ internal sealed record DataDirectoryIdentity(int LayoutVersion, NodeId Node, Gui
     /// <summary>The layout that this program writes and reads.</summary>
     public const int CurrentLayout = 1;
 
-    /// <summary>No identity is larger; a file that is larger is not one.</summary>
+    /// <summary>The maximum size of a valid identity file.</summary>
     public const int MaxSize = FixedSize + MaxNodeIdBytes;
 
     private const byte FormatVersion = 1;

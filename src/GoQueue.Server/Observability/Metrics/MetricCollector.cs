@@ -3,7 +3,7 @@ using Prometheus;
 
 namespace GoQueue.Server.Observability.Metrics;
 
-/// <summary>Listens to every instrument of this node's modules and keeps what they measured in a registry of prometheus-net, which writes it out.</summary>
+/// <summary>Collects the measurements of all this node's instruments in a prometheus-net registry for export.</summary>
 internal sealed class MetricCollector : IDisposable
 {
     private const string MeterPrefix = "GoQueue";
@@ -14,7 +14,7 @@ internal sealed class MetricCollector : IDisposable
     private readonly CollectorRegistry registry = Prometheus.Metrics.NewCustomRegistry();
     private int round;
 
-    /// <param name="factory">Only meters made by it are listened to, so that two nodes in one process do not mix.</param>
+    /// <param name="factory">Only this factory's meters are collected, which separates nodes in the same process.</param>
     public MetricCollector(IMeterFactory factory)
     {
         Values = Prometheus.Metrics.WithCustomRegistry(registry);
@@ -37,7 +37,7 @@ internal sealed class MetricCollector : IDisposable
         listener.Start();
     }
 
-    /// <summary>A counter over all its labels, by its name without a suffix; 0 when nothing was counted yet.</summary>
+    /// <summary>Returns the sum of a counter over all labels, or 0 if it has no data. The name excludes the suffix.</summary>
     public double SumOf(string name)
     {
         lock (families)
@@ -46,10 +46,10 @@ internal sealed class MetricCollector : IDisposable
         }
     }
 
-    /// <summary>For what no instrument measures.</summary>
+    /// <summary>Creates metrics that have no instrument.</summary>
     public MetricFactory Values { get; }
 
-    /// <summary>Runs before every scrape.</summary>
+    /// <summary>Registers a callback that runs before every scrape.</summary>
     public void BeforeEach(Action read) => registry.AddBeforeCollectCallback(read);
 
     /// <summary>Reads the observed instruments now and writes everything in the text format of Prometheus (0.0.4) or OpenMetrics (1.0.0).</summary>
@@ -74,7 +74,9 @@ internal sealed class MetricCollector : IDisposable
         }
     }
 
-    /// <summary>Two instruments of one name share a family; the first one's description and type hold.</summary>
+    /// <summary>
+    /// Returns an instrument's family. Instruments with the same name share the first one's family, description and type.
+    /// </summary>
     private MetricFamily FamilyOf(Instrument instrument)
     {
         MetricFamily family = new(instrument, Values);

@@ -5,14 +5,14 @@ using Prometheus;
 namespace GoQueue.Server.Observability.Metrics;
 
 /// <summary>
-/// All series of one instrument. Measurements come in on hot paths from any thread: they find their series without locks or allocation.
-/// The number of series is bounded; what comes beyond the bound is counted together in one that says so.
+/// All series of one instrument. Thread-safe; measurements on hot paths find their series without locking or allocating. Label sets beyond
+/// the cardinality limit are merged into one overflow series.
 /// </summary>
 internal sealed class MetricFamily
 {
     public const int MaxSeries = 1000;
 
-    /// <summary>For histograms in seconds whose author named no buckets.</summary>
+    /// <summary>The buckets, in seconds, for histograms that specify none.</summary>
     private static readonly double[] DefaultBuckets = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 
     private readonly ConcurrentDictionary<int, MetricSeries> byHash = new();
@@ -24,7 +24,7 @@ internal sealed class MetricFamily
     private MetricSeries? plain;
     private MetricSeries? overflow;
 
-    /// <param name="factory">Makes a series when something is measured under its labels for the first time.</param>
+    /// <param name="factory">Creates a series on the first measurement with its labels.</param>
     public MetricFamily(Instrument instrument, MetricFactory factory)
     {
         name = MetricName.Of(instrument);
@@ -50,7 +50,7 @@ internal sealed class MetricFamily
     /// <summary>Name without the suffix that counters get.</summary>
     public string Name => name.Text;
 
-    /// <summary>Of a counter, over all labels.</summary>
+    /// <summary>The sum of a counter over all labels.</summary>
     public double Sum
     {
         get
@@ -62,12 +62,12 @@ internal sealed class MetricFamily
         }
     }
 
-    /// <summary>Measurements are the value itself, not what is added to it.</summary>
+    /// <summary>Whether measurements are absolute values instead of increments.</summary>
     private bool IsSet { get; }
 
     public void Measure(double value, ReadOnlySpan<KeyValuePair<string, object?>> tags, int round) => SeriesOf(tags).Measure(value * name.Scale, IsSet, round);
 
-    /// <summary>Observed series are shown only when the round saw them.</summary>
+    /// <summary>Hides the observable series that were not reported in this scrape.</summary>
     public void HideUnseen(int round)
     {
         if (!isObserved)
@@ -115,7 +115,7 @@ internal sealed class MetricFamily
             {
                 if (candidate.Has(tags))
                 {
-                    return candidate; // somebody was faster
+                    return candidate; // another thread created it first
                 }
             }
 

@@ -28,6 +28,6 @@ internal readonly record struct MetricName(string Text, string Unit, double Scal
         return new MetricName(unit.Length == 0 || name.EndsWith($"_{unit}", StringComparison.Ordinal) ? name : $"{name}_{unit}", unit, scale);
     }
 
-    /// <summary>Letters, digits and underscores only.</summary>
+    /// <summary>Converts a name to lower case and replaces non-alphanumeric characters with underscores.</summary>
     public static string Sanitize(string name) => string.Concat(name.Select(static c => char.IsAsciiLetterOrDigit(c) ? char.ToLowerInvariant(c) : '_'));
 }

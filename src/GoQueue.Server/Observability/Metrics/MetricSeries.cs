@@ -2,7 +2,7 @@ using Prometheus;
 
 namespace GoQueue.Server.Observability.Metrics;
 
-/// <summary>One instrument under one set of labels. Written by any thread without locks.</summary>
+/// <summary>One instrument with one label set. Thread-safe and lock-free.</summary>
 /// <param name="values">A counter, gauge or histogram of prometheus-net.</param>
 internal sealed class MetricSeries(KeyValuePair<string, object?>[] tags, ChildBase values, MetricSeries? nextOfHash)
 {
@@ -10,7 +10,7 @@ internal sealed class MetricSeries(KeyValuePair<string, object?>[] tags, ChildBa
 
     public MetricSeries? NextOfHash { get; } = nextOfHash;
 
-    /// <summary>Of a counter; 0 for others.</summary>
+    /// <summary>The value of a counter; 0 for other types.</summary>
     public double Count => values is Counter.Child counter ? counter.Value : 0;
 
     public bool Has(ReadOnlySpan<KeyValuePair<string, object?>> other)
@@ -43,7 +43,7 @@ internal sealed class MetricSeries(KeyValuePair<string, object?>[] tags, ChildBa
     }
 
     /// <param name="value">In the base unit.</param>
-    /// <param name="isSet">It is the value itself, not what is added to it.</param>
+    /// <param name="isSet">Whether the value is absolute instead of an increment.</param>
     /// <param name="now">Number of the scrape.</param>
     public void Measure(double value, bool isSet, int now)
     {
@@ -56,7 +56,7 @@ internal sealed class MetricSeries(KeyValuePair<string, object?>[] tags, ChildBa
             case Counter.Child counter when isSet:
                 counter.IncTo(value);
                 break;
-            case Counter.Child counter when value >= 0: // also no NaN, which would stay for ever
+            case Counter.Child counter when value >= 0: // also excludes NaN, which would persist forever
                 counter.Inc(value);
                 break;
             case Gauge.Child gauge when isSet:
@@ -68,7 +68,7 @@ internal sealed class MetricSeries(KeyValuePair<string, object?>[] tags, ChildBa
         }
     }
 
-    /// <summary>It is shown again when it is measured again.</summary>
+    /// <summary>Hides the series unless it was measured in the given scrape. A new measurement makes it visible again.</summary>
     public void HideUnless(int seen)
     {
         if (Volatile.Read(ref round) != seen)

@@ -2,7 +2,7 @@ using GoQueue.Server.Configuration;
 
 namespace GoQueue.Server.Observability.Metrics;
 
-/// <summary><c>GET /metrics</c> on the metrics listener; nothing else is there.</summary>
+/// <summary>Serves <c>GET /metrics</c>, the only route of the metrics listener.</summary>
 internal sealed class MetricsEndpoint
 {
     private const string PrometheusType = "text/plain; version=0.0.4; charset=utf-8";

@@ -4,7 +4,7 @@ using Prometheus;
 
 namespace GoQueue.Server.Observability.Metrics;
 
-/// <summary>The process and its runtime, under the names that dashboards know.</summary>
+/// <summary>Process and runtime metrics, with the conventional names that dashboards expect.</summary>
 internal static class ProcessMetrics
 {
     public static void AddTo(MetricCollector collector, string nodeId)

@@ -2,14 +2,14 @@ using GoQueue.Server.Observability.Metrics;
 
 namespace GoQueue.Server.Observability.Rates;
 
-/// <summary>What this node did in the last hour, in steps of ten seconds: enough for a chart where no Prometheus is, in memory that never grows.</summary>
+/// <summary>Keeps the last hour of this node's throughput in 10-second intervals and fixed memory, for charts without Prometheus.</summary>
 internal sealed class RateHistory(MetricCollector metrics, TimeProvider time) : IHostedService, IDisposable
 {
     public const int Steps = 360;
 
     public static readonly TimeSpan Step = TimeSpan.FromSeconds(10);
 
-    /// <summary>Names of instruments, and what they are called in answers.</summary>
+    /// <summary>Maps metric names to the series names used in responses.</summary>
     private static readonly (string Metric, string Name)[] Series =
     [
         ("goqueue_producer_messages", "messagesIn"),
@@ -23,11 +23,11 @@ internal sealed class RateHistory(MetricCollector metrics, TimeProvider time) : 
     private readonly Lock gate = new();
     private readonly double[][] steps = [.. Series.Select(static _ => new double[Steps])];
     private readonly double[] last = new double[Series.Length];
-    private int count; // of steps ever
+    private int count; // total number of intervals recorded
     private long endedAt;
     private ITimer? timer;
 
-    /// <summary>When the newest step ended, milliseconds since 1970, and for each series what happened in each step, the oldest first.</summary>
+    /// <summary>Returns the end of the latest interval in Unix milliseconds, and each series' values per interval, oldest first.</summary>
     public (long EndedAt, IReadOnlyList<(string Name, double[] Values)> Series) Read()
     {
         lock (gate)

@@ -1,15 +1,15 @@
 namespace GoQueue.Server.Peers.Connections;
 
-/// <summary>Why a connection ended, as seen from here.</summary>
+/// <summary>Why a connection ended, from this node's perspective.</summary>
 internal enum ConnectionEnd
 {
-    /// <summary>It has not.</summary>
+    /// <summary>The connection is still open.</summary>
     None = 0,
 
     /// <summary>The other end closed or reset it.</summary>
     ClosedByPeer,
 
-    /// <summary>Nothing was heard for the time-out.</summary>
+    /// <summary>No data arrived within the timeout.</summary>
     Silent,
 
     /// <summary>The other end broke the protocol.</summary>

@@ -4,15 +4,15 @@ using GoQueue.Server.Peers.Protocol;
 namespace GoQueue.Server.Peers.Connections;
 
 /// <summary>
-/// What waits to be sent on one connection, bounded in bytes. Anybody adds; whoever adds while nobody writes becomes the writer, until there is nothing
-/// left to take. Bytes count until they were handed to the network, so the bound covers a send under way too.
+/// The byte-bounded send queue of a connection. A thread that adds a frame while no writer is active becomes the writer until the queue is
+/// empty. Bytes count until the send completes, so the limit includes in-flight data.
 /// </summary>
 internal sealed class FrameQueue(PeerChannel channel)
 {
     private readonly Lock gate = new();
     private readonly Queue<OutgoingFrame> frames = new();
     private readonly long bound = PeerLimits.MaxQueuedBytes(channel);
-    private TaskCompletionSource? idle; // somebody waits for the writer to leave
+    private TaskCompletionSource? idle; // set while a caller waits for the writer to finish
     private long queuedBytes;
     private bool isWriting;
     private bool closed;
@@ -20,15 +20,16 @@ internal sealed class FrameQueue(PeerChannel channel)
     /// <summary>Frames added since the beginning.</summary>
     public long Added { get; private set; }
 
-    /// <summary>False when the frame does not fit or the connection ended; the caller still owns it then.</summary>
-    /// <param name="mustWrite">The caller is the writer now: it takes until <see cref="TryTake"/> answers false.</param>
+    /// <summary>Enqueues a frame. Returns false if the queue is full or closed; the caller then keeps ownership.</summary>
+    /// <param name="mustWrite">True if the caller has become the writer and must call <see cref="TryTake"/> until it returns false.</param>
     public bool TryAdd(in OutgoingFrame frame, out bool mustWrite)
     {
         mustWrite = false;
         long cost = Cost(frame);
         lock (gate)
         {
-            // One frame always fits into an empty queue. A sign of life always fits, and a refusal, of which there is one for each call at most: so calls are answered while the connection stands.
+            // An empty queue accepts any frame. Keep-alives and error replies (at most one per call) are always accepted, so every call
+            // gets a response while the connection is open.
             if (closed || (queuedBytes > 0 && queuedBytes + cost > bound && frame.Type is not (FrameType.KeepAlive or FrameType.Refusal)))
             {
                 return false;
@@ -43,7 +44,7 @@ internal sealed class FrameQueue(PeerChannel channel)
         }
     }
 
-    /// <summary>Completes when nobody writes. After <see cref="Close"/> it stays so.</summary>
+    /// <summary>Completes when no writer is active. After <see cref="Close"/>, no new writer can start.</summary>
     public Task WhenIdleAsync()
     {
         lock (gate)
@@ -52,7 +53,10 @@ internal sealed class FrameQueue(PeerChannel channel)
         }
     }
 
-    /// <summary>For the writer: moves frames into <paramref name="taken"/> up to about the given bytes. False when there is none: then the caller is the writer no more.</summary>
+    /// <summary>
+    /// Moves frames into <paramref name="taken"/>, up to about the given size. Only the writer calls this. Returns false if there are none,
+    /// which ends the caller's role as writer.
+    /// </summary>
     public bool TryTake(List<OutgoingFrame> taken, int maxFrames, long maxBytes)
     {
         lock (gate)
@@ -76,7 +80,7 @@ internal sealed class FrameQueue(PeerChannel channel)
         }
     }
 
-    /// <summary>For the writer: these were sent, or will never be.</summary>
+    /// <summary>Releases frames that the writer has sent or abandoned.</summary>
     public void Done(List<OutgoingFrame> taken)
     {
         long bytes = 0;
@@ -93,7 +97,7 @@ internal sealed class FrameQueue(PeerChannel channel)
         }
     }
 
-    /// <summary>Ends it: nothing is added any more, and what was not taken is dropped.</summary>
+    /// <summary>Rejects further frames and drops the queued ones.</summary>
     public void Close()
     {
         lock (gate)

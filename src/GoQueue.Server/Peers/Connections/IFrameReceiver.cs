@@ -3,9 +3,12 @@ using GoQueue.Server.Peers.Protocol;
 
 namespace GoQueue.Server.Peers.Connections;
 
-/// <summary>Takes what arrives on a connection, one frame at a time in their order.</summary>
+/// <summary>Receives a connection's frames one at a time, in order.</summary>
 internal interface IFrameReceiver
 {
-    /// <summary>The receiver owns the payload's reference. False when such a frame has no place on this connection, which then ends.</summary>
+    /// <summary>
+    /// Handles a frame and takes ownership of its payload. Returns false if the frame type is not allowed on this connection, which is then
+    /// closed.
+    /// </summary>
     bool Receive(PeerConnection connection, in FrameHeader header, SharedBuffer payload);
 }

@@ -8,8 +8,8 @@ using Microsoft.AspNetCore.Http.Features;
 namespace GoQueue.Server.Peers.Connections;
 
 /// <summary>
-/// A connection that Kestrel's socket transport accepted. Kestrel reads it into its pipe; what is sent goes to the socket itself, because the
-/// pipe would copy every byte of a fetch response once more. Nothing is ever written to the pipe's other direction.
+/// A connection accepted by Kestrel's socket transport. Reads use Kestrel's pipe. Writes always go directly to the socket, because the pipe
+/// would add a copy of every fetch response.
 /// </summary>
 internal sealed class ListenedWire(ConnectionContext connection, Socket socket) : PeerWire(connection.RemoteEndPoint?.ToString() ?? "?")
 {

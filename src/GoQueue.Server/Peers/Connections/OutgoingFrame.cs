@@ -5,7 +5,9 @@ using GoQueue.Server.Peers.Protocol;
 namespace GoQueue.Server.Peers.Connections;
 
 /// <summary>A frame to be sent. It owns one reference of its payload and of each slice of its body.</summary>
-/// <param name="Call">Of a request: told when it leaves, because from then on it may be handled.</param>
+/// <param name="Call">
+/// The call of a request frame. It is marked when the frame is sent, because the peer may handle it from then on.
+/// </param>
 internal readonly record struct OutgoingFrame(
     FrameType Type, PeerMessageKind Kind, ulong Correlation, SharedBuffer? Payload, IReadOnlyList<BufferSlice>? Body = null, PeerCall? Call = null)
 {

@@ -4,8 +4,8 @@ using GoQueue.Core;
 namespace GoQueue.Server.Peers.Connections;
 
 /// <summary>
-/// A call that waits for its reply. Whoever takes it out of <see cref="PendingCalls"/> completes it, so it is completed once: by the reply, the
-/// time-out, the caller's cancelling, or the end of the connection.
+/// A call that awaits its reply. The code that removes it from <see cref="PendingCalls"/> completes it, so it completes exactly once: by
+/// reply, timeout, cancellation or disconnect.
 /// </summary>
 internal sealed class PeerCall(PendingCalls owner, ulong correlation) : IValueTaskSource<Result<SharedBuffer>>
 {
@@ -18,14 +18,14 @@ internal sealed class PeerCall(PendingCalls owner, ulong correlation) : IValueTa
 
     public ulong Correlation { get; } = correlation;
 
-    /// <summary>Whether it was handed to the network: then nobody can say that it was not handled.</summary>
+    /// <summary>Whether the request was passed to the network, so the peer may have handled it.</summary>
     public bool HasLeft => hasLeft;
 
     public ValueTask<Result<SharedBuffer>> Task => new(this, outcome.Version);
 
     public void Left() => hasLeft = true;
 
-    /// <summary>Starts the clock; not before the call can be found by its correlation.</summary>
+    /// <summary>Starts the timeout. The call must already be registered under its correlation ID.</summary>
     public void Arm(TimeProvider time, TimeSpan timeout, CancellationToken cancellationToken)
     {
         lock (gate)
@@ -38,7 +38,7 @@ internal sealed class PeerCall(PendingCalls owner, ulong correlation) : IValueTa
             timer = time.CreateTimer(static call => ((PeerCall)call!).TimedOut(), this, timeout, Timeout.InfiniteTimeSpan);
         }
 
-        // Outside the gate: a token that is cancelled already calls back at once, and that completes this call.
+        // Register outside the lock: an already cancelled token invokes the callback synchronously, which completes this call.
         CancellationTokenRegistration registration = cancellationToken.UnsafeRegister(static (call, token) => ((PeerCall)call!).Cancelled(token), this);
         lock (gate)
         {
@@ -57,7 +57,9 @@ internal sealed class PeerCall(PendingCalls owner, ulong correlation) : IValueTa
         outcome.SetResult(result);
     }
 
-    /// <summary>The same on this thread, what waits for it included: for a reader of the network, and callers that only hand the reply on.</summary>
+    /// <summary>
+    /// Completes the call and runs its continuation inline. Used by the network reader for callers that only forward the reply.
+    /// </summary>
     public void CompleteHere(SharedBuffer reply)
     {
         Disarm();

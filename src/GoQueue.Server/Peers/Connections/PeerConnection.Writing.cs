@@ -4,26 +4,26 @@ using GoQueue.Server.Peers.Protocol;
 
 namespace GoQueue.Server.Peers.Connections;
 
-/// <summary>Writing: whoever is the writer takes all that waits, and gives it to the network in one vectored send.</summary>
+/// <summary>The write path: the current writer sends the queued frames in one vectored write.</summary>
 internal sealed partial class PeerConnection
 {
     private const int MaxFramesPerSend = 128;
     private const long MaxBytesPerSend = 1 << 20;
 
-    /// <summary>Payloads up to this size are copied behind their header, which is cheaper than another vector entry.</summary>
+    /// <summary>Payloads up to this size are copied after their header, which is cheaper than another vector entry.</summary>
     private const int CopiedPayloadBytes = 1 << 10;
 
-    /// <summary>The platform takes 1024 vector entries; a reply with more slices is sent in several.</summary>
+    /// <summary>The maximum vector entries per send; the platform allows 1024. A reply with more slices takes several sends.</summary>
     private const int MaxParts = 512;
 
-    // Of whoever writes.
+    // Owned by the current writer.
     private readonly List<OutgoingFrame> taken = new(MaxFramesPerSend);
     private readonly List<ArraySegment<byte>> parts = new(2 * MaxFramesPerSend);
     private byte[]? scratch;
 
     /// <summary>
-    /// Sends what waits. The first send is made by the thread that queued the first frame, for which the network mostly has room at once: waking another
-    /// thread would cost more than the send. What came meanwhile is sent by the pool, so that nobody is kept for the frames of others.
+    /// Drains the queue. The first send runs on the enqueuing thread, because it usually completes synchronously and costs less than a
+    /// thread switch. Later sends run on the thread pool, so the caller is not delayed by other callers' frames.
     /// </summary>
     private async Task WriteAsync()
     {
@@ -59,10 +59,10 @@ internal sealed partial class PeerConnection
         }
     }
 
-    /// <summary>Ends the connection on another thread: its end calls back to many, and this one may hold locks.</summary>
+    /// <summary>Closes the connection on another thread, because closing invokes callbacks and this thread may hold locks.</summary>
     private void FailedToWrite(Exception failure)
     {
-        queue.Close(); // half a frame may have left: nothing goes behind it
+        queue.Close(); // a partial frame may have been sent, so nothing may follow it
         ThreadPool.UnsafeQueueUserWorkItem(static state => state.Connection.EndAfter(state.Failure), (Connection: this, Failure: failure), preferLocal: false);
     }
 
@@ -81,8 +81,8 @@ internal sealed partial class PeerConnection
 
     private async ValueTask SendAsync(byte[] scratch)
     {
-        int used = 0; // of scratch, which every frame has its share of
-        int open = 0; // start of what stands in scratch and is not yet a part
+        int used = 0; // bytes used in scratch, which has space for every frame
+        int open = 0; // start of the scratch bytes not yet added to parts
         foreach (OutgoingFrame frame in taken)
         {
             Span<byte> header = scratch.AsSpan(used, FrameHeader.Size);

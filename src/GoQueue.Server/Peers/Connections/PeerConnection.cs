@@ -7,13 +7,13 @@ using GoQueue.Server.Peers.Protocol;
 namespace GoQueue.Server.Peers.Connections;
 
 /// <summary>
-/// One channel of a link after its handshake: a reader, a bounded queue that its users write out, and signs of life both ways. Both ends run the same; calls and
-/// messages go from the side that made the connection, replies come back.
+/// One channel of a peer link after the handshake: a reader, a bounded send queue drained by its callers, and keep-alives in both
+/// directions. Both ends use this class. The connecting side sends calls and messages, and the other side replies.
 /// </summary>
 /// <remarks>
-/// Each side sends a sign of life in every tick in which it queued nothing, and counts ticks without a received byte, but only while it waits for
-/// one: a slow handler is not the other side's silence. Counting ticks instead of reading a clock keeps a process that was paused from blaming
-/// its peers when it goes on.
+/// Each side sends a keep-alive in every tick in which it queued nothing. It counts ticks without received data only while it is reading,
+/// so a slow local handler is not mistaken for a silent peer. Counting ticks instead of elapsed time keeps a resumed process from declaring
+/// its peers dead.
 /// </remarks>
 internal sealed partial class PeerConnection : IAsyncDisposable
 {
@@ -31,7 +31,7 @@ internal sealed partial class PeerConnection : IAsyncDisposable
     private int callsHandled;
     private Task reading = Task.CompletedTask;
 
-    // Of the signs of life: written by the reader and the ticking timer, each field by one of them.
+    // Keep-alive state. Each field has one writer: the reader or the timer.
     private volatile bool isReceiving;
     private long received;
     private long receivedAtTick;
@@ -54,7 +54,9 @@ internal sealed partial class PeerConnection : IAsyncDisposable
 
     public PeerIdentity Peer { get; }
 
-    /// <summary>Both sides belonged to the same cluster, or both to none, when they met. Otherwise only formation may speak.</summary>
+    /// <summary>
+    /// Whether both sides had the same cluster ID, or both had none, at the handshake. If not, only formation messages are allowed.
+    /// </summary>
     public bool SharesCluster { get; }
 
     /// <summary>The cluster secret that the other side proved in the handshake; null if it proved none.</summary>
@@ -62,13 +64,13 @@ internal sealed partial class PeerConnection : IAsyncDisposable
 
     public string Remote => wire.Remote;
 
-    /// <summary>Calls of the other side that are being handled here.</summary>
+    /// <summary>The number of incoming calls in progress.</summary>
     public int CallsHandled => Volatile.Read(ref callsHandled);
 
-    /// <summary>Completes when it ends, before its loops have.</summary>
+    /// <summary>Completes when the connection closes, before its loops finish.</summary>
     public Task<ConnectionEnd> Ended => ended.Task;
 
-    /// <summary>Cancelled when it ends: nobody waits for what is done for it.</summary>
+    /// <summary>Cancelled when the connection closes, because its handlers' results are no longer needed.</summary>
     public CancellationToken Ending => ending.Token;
 
     public void BeganCall() => Interlocked.Increment(ref callsHandled);
@@ -77,7 +79,10 @@ internal sealed partial class PeerConnection : IAsyncDisposable
 
     public void Run() => reading = Task.Run(ReadAsync);
 
-    /// <summary>Queues a frame and takes over its references; sends it on this thread if nobody is sending. False when it was dropped.</summary>
+    /// <summary>
+    /// Queues a frame and takes ownership of its references. Sends on this thread if no writer is active. Returns false if the frame was
+    /// dropped.
+    /// </summary>
     public bool TrySend(in OutgoingFrame frame)
     {
         if (!queue.TryAdd(frame, out bool mustWrite))
@@ -119,7 +124,7 @@ internal sealed partial class PeerConnection : IAsyncDisposable
         return task; // the end of the connection completed it
     }
 
-    /// <summary>For the receiver: gives a reply or refusal to the call that waits for it. Late ones are dropped.</summary>
+    /// <summary>Completes the pending call with a received reply or error. Late responses are dropped.</summary>
     public void CompleteCall(in FrameHeader header, SharedBuffer payload)
     {
         if (!calls.TryTake(header.Correlation, out PeerCall? call))
@@ -132,7 +137,7 @@ internal sealed partial class PeerConnection : IAsyncDisposable
         {
             if (header.Kind == PeerMessageKind.ReplicaFetch)
             {
-                call.CompleteHere(payload); // its taker posts to the partitions and asks again: less than waking another thread
+                call.CompleteHere(payload); // the fetcher only posts to partitions and refetches, which is cheaper than a thread switch
             }
             else
             {
@@ -147,7 +152,7 @@ internal sealed partial class PeerConnection : IAsyncDisposable
         call.Complete(refusal);
     }
 
-    /// <summary>Once in every interval of signs of life.</summary>
+    /// <summary>Sends a keep-alive if needed and detects silence. Call once per keep-alive interval.</summary>
     public void Tick(int ticksOfSilence)
     {
         long added = queue.Added;
@@ -166,7 +171,7 @@ internal sealed partial class PeerConnection : IAsyncDisposable
         }
     }
 
-    /// <summary>Ends it for a reason; the first reason counts. What is under way fails, what is queued is dropped.</summary>
+    /// <summary>Closes the connection, fails in-flight calls and drops queued frames. Only the first reason is recorded.</summary>
     public void End(ConnectionEnd reason)
     {
         if (Interlocked.Exchange(ref endGiven, 1) != 0)
@@ -174,14 +179,14 @@ internal sealed partial class PeerConnection : IAsyncDisposable
             return;
         }
 
-        queue.Close(); // first: what has not left by now never will
+        queue.Close(); // first, so that no unsent frame can be sent afterwards
         ended.SetResult(reason);
         calls.Close();
         wire.Abort();
         ending.Cancel();
     }
 
-    /// <summary>Ends it and waits for its reader and writer.</summary>
+    /// <summary>Closes the connection and waits for its reader and writer.</summary>
     public async ValueTask DisposeAsync()
     {
         End(ConnectionEnd.EndedHere);

@@ -2,19 +2,22 @@ using System.Runtime.InteropServices;
 
 namespace GoQueue.Server.Peers.Connections;
 
-/// <summary>Bytes both ways between two nodes. One reader and one writer at a time; they may be different threads.</summary>
+/// <summary>A duplex byte stream between two nodes. Supports one reader and one writer at a time, on any threads.</summary>
 internal abstract class PeerWire(string remote) : IAsyncDisposable
 {
-    /// <summary>The other end's address, for people.</summary>
+    /// <summary>The remote address, for display.</summary>
     public string Remote { get; } = remote;
 
-    /// <summary>Bytes received, at least one; zero when the other end closed in order. Throws IOException or SocketException when it broke or was aborted.</summary>
+    /// <summary>
+    /// Returns the number of bytes received, or zero after a graceful close. Throws IOException or SocketException if the connection broke
+    /// or was aborted.
+    /// </summary>
     public abstract ValueTask<int> ReceiveAsync(Memory<byte> destination, CancellationToken cancellationToken);
 
-    /// <summary>Returns when everything was taken by the operating system. The parts stay untouched until then.</summary>
+    /// <summary>Completes when the OS has accepted all data. The buffers must not change until then.</summary>
     public abstract ValueTask SendAsync(List<ArraySegment<byte>> parts);
 
-    /// <summary>Ends it at once: operations under way fail. May be called at any time, more than once.</summary>
+    /// <summary>Closes immediately and fails pending operations. Safe to call at any time and repeatedly.</summary>
     public abstract void Abort();
 
     public abstract ValueTask DisposeAsync();

@@ -4,7 +4,7 @@ using GoQueue.Server.Peers.Protocol;
 
 namespace GoQueue.Server.Peers.Connections;
 
-/// <summary>The calls of one connection that wait for their reply, by correlation. Bounded.</summary>
+/// <summary>A bounded table of one connection's pending calls, by correlation ID.</summary>
 internal sealed class PendingCalls(NodeId peer)
 {
     private readonly Lock gate = new();
@@ -34,7 +34,9 @@ internal sealed class PendingCalls(NodeId peer)
         }
     }
 
-    /// <summary>Takes a call out; the taker completes it. False when somebody else did, or a reply came too late.</summary>
+    /// <summary>
+    /// Removes a call, which the caller must then complete. Returns false if it was already removed, as with a late reply.
+    /// </summary>
     public bool TryTake(ulong correlation, [NotNullWhen(true)] out PeerCall? call)
     {
         lock (gate)
@@ -43,7 +45,7 @@ internal sealed class PendingCalls(NodeId peer)
         }
     }
 
-    /// <summary>The connection ended: what had left has an unknown outcome, what had not was certainly not handled.</summary>
+    /// <summary>Fails all calls after a disconnect. Sent calls have an unknown outcome; unsent calls were certainly not handled.</summary>
     public void Close()
     {
         PeerCall[] rest;

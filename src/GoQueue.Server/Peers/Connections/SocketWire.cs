@@ -2,7 +2,7 @@ using System.Net.Sockets;
 
 namespace GoQueue.Server.Peers.Connections;
 
-/// <summary>A plain socket that this side made. Sends are vectored and come straight from the shared buffers.</summary>
+/// <summary>An outbound plaintext socket. Sends are vectored, directly from the shared buffers.</summary>
 internal sealed class SocketWire(Socket socket) : PeerWire(SocketSending.RemoteOf(socket))
 {
     public override ValueTask<int> ReceiveAsync(Memory<byte> destination, CancellationToken cancellationToken) =>
@@ -41,7 +41,7 @@ internal static class SocketSending
         }
         catch (SocketException)
         {
-            return "?"; // it broke in the meantime, which its next use will say
+            return "?"; // the socket has failed; its next use reports the error
         }
     }
 

@@ -27,7 +27,7 @@ internal sealed class StreamWire(SslStream stream, PeerWire inner) : PeerWire(in
     }
 }
 
-/// <summary>A wire as the stream that TLS wants below it.</summary>
+/// <summary>Adapts a wire to the <c>Stream</c> that TLS requires.</summary>
 internal sealed class WireStream(PeerWire wire) : Stream
 {
     private readonly List<ArraySegment<byte>> parts = new(1);

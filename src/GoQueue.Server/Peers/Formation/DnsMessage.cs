@@ -5,7 +5,7 @@ using System.Text;
 
 namespace GoQueue.Server.Peers.Formation;
 
-/// <summary>What is asked for; the numbers are those of the protocol.</summary>
+/// <summary>DNS record types, with their protocol numbers.</summary>
 internal enum DnsType : ushort
 {
     Address = 1,
@@ -13,13 +13,13 @@ internal enum DnsType : ushort
     Service = 33,
 }
 
-/// <summary>What an answer holds, in its order.</summary>
+/// <summary>The records of a DNS response, in order.</summary>
 internal sealed record DnsAnswer(IReadOnlyList<IPAddress> Addresses, IReadOnlyList<ServiceRecord> Services);
 
-/// <summary>As much of the DNS message format (RFC 1035, RFC 2782, RFC 3596) as questions for addresses and services need.</summary>
+/// <summary>The subset of the DNS message format (RFC 1035, RFC 2782, RFC 3596) needed for A, AAAA and SRV queries.</summary>
 internal static class DnsMessage
 {
-    /// <summary>What is asked to fit into one datagram (EDNS); a longer answer is cut, and what fits of it is used.</summary>
+    /// <summary>The advertised EDNS datagram size. If a longer response is truncated, the records that fit are used.</summary>
     public const int MaxBytes = 4096;
 
     private const int HeaderBytes = 12;
@@ -27,7 +27,7 @@ internal static class DnsMessage
     private const ushort ClassInternet = 1;
     private const int MaxJumps = 64;
 
-    /// <summary>Null when the name is none that DNS has.</summary>
+    /// <summary>Encodes a query. Returns null for an invalid DNS name.</summary>
     public static byte[]? Question(ushort id, string name, DnsType type)
     {
         List<byte> message = [(byte)(id >> 8), (byte)id, 0x01, 0x00, 0, 1, 0, 0, 0, 0, 0, 1];
@@ -47,7 +47,7 @@ internal static class DnsMessage
         return message.Count <= HeaderBytes + 255 + 16 ? [.. message] : null;
     }
 
-    /// <summary>False when the bytes are no answer to this question. Never throws, whatever they are.</summary>
+    /// <summary>Parses a response. Returns false if it does not match the query. Never throws for any input.</summary>
     public static bool TryRead(ReadOnlySpan<byte> message, ushort id, string name, [NotNullWhen(true)] out DnsAnswer? answer)
     {
         answer = null;
@@ -65,7 +65,8 @@ internal static class DnsMessage
         }
 
         at += 4;
-        int answers = (message[3] & 0x0F) == 0 ? BinaryPrimitives.ReadUInt16BigEndian(message[6..]) : 0; // else there is no such name
+        // An error code is treated as "no such name".
+        int answers = (message[3] & 0x0F) == 0 ? BinaryPrimitives.ReadUInt16BigEndian(message[6..]) : 0;
         for (int i = 0; i < answers; i++)
         {
             if (!TryReadName(message, ref at, out _) || message.Length < at + 10)
@@ -83,14 +84,14 @@ internal static class DnsMessage
                 break;
             }
 
-            // Priority and weight say whom a client should prefer; all of them are nodes.
+            // Ignore priority and weight, because every target is a node.
             if (type == DnsType.Service && length > 6 && TryReadName(message, ref target, out string? host) && host.Length > 0)
             {
                 services.Add(new ServiceRecord(host, BinaryPrimitives.ReadUInt16BigEndian(message[(data + 4)..])));
             }
             else if ((type == DnsType.Address && length == 4) || (type == DnsType.AddressV6 && length == 16))
             {
-                addresses.Add(new IPAddress(message.Slice(data, length))); // aliases (CNAME) stand before them and need no following
+                addresses.Add(new IPAddress(message.Slice(data, length))); // CNAME records precede the addresses and need not be followed
             }
         }
 
@@ -98,7 +99,7 @@ internal static class DnsMessage
         return true;
     }
 
-    /// <summary>A name, which may go on at an earlier place; jumps are counted, because they may go in a circle.</summary>
+    /// <summary>Reads a possibly compressed name. The number of jumps is limited, because pointers can form a cycle.</summary>
     private static bool TryReadName(ReadOnlySpan<byte> message, ref int at, [NotNullWhen(true)] out string? name)
     {
         name = null;

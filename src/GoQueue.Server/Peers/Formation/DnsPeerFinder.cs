@@ -8,15 +8,16 @@ using Endpoint = GoQueue.Metadata.Brokers.Endpoint;
 namespace GoQueue.Server.Peers.Formation;
 
 /// <summary>
-/// Finds nodes under a DNS name: SRV records when it has any, else its addresses with the given port. Whoever answers there is asked for its node id.
+/// Discovers nodes through a DNS name: its SRV records if any, otherwise its addresses with the configured port. Queries each target for
+/// its node ID.
 /// </summary>
 /// <remarks>
-/// A service's SRV records are of all its ports, or of any: Kubernetes has those that the service names, which may be the one for HTTP alone. So a host where no node
-/// answers at them is asked at the given port too.
+/// SRV records may point to any port of a service. Kubernetes publishes the named ports, which may be only HTTP. If no node responds on a
+/// host's SRV ports, the configured port is tried too.
 /// </remarks>
 internal sealed class DnsPeerFinder(Endpoint name, IHostResolver resolver, PeerTransport transport, ILogger log) : IPeerFinder
 {
-    /// <summary>More answers than any cluster has nodes are cut.</summary>
+    /// <summary>Limits the DNS results. Larger than any cluster.</summary>
     private const int MaxTargets = 128;
 
     private string said = string.Empty;
@@ -27,7 +28,7 @@ internal sealed class DnsPeerFinder(Endpoint name, IHostResolver resolver, PeerT
         Say(targets);
         PeerAddress[][] found = await Task.WhenAll(targets.GroupBy(target => target.Host).Select(host => AskHostAsync([.. host], cancellationToken)));
 
-        // Two addresses of one node: the lowest counts, so that all nodes come to the same.
+        // If a node has several addresses, use the lowest, so that all nodes agree.
         return [.. found.SelectMany(static host => host).OrderBy(peer => peer.Host, StringComparer.Ordinal).DistinctBy(peer => peer.Node)];
     }
 

@@ -2,10 +2,10 @@ using System.Net;
 
 namespace GoQueue.Server.Peers.Formation;
 
-/// <summary>What a SRV record says: a host with a port of its own.</summary>
+/// <summary>The host and port of an SRV record.</summary>
 internal sealed record ServiceRecord(string Host, int Port);
 
-/// <summary>Looks names up. A name that is not there, or a server that does not answer, is an empty answer: it is asked again.</summary>
+/// <summary>Resolves DNS names. An unknown name or an unresponsive server yields an empty result, and the caller retries.</summary>
 internal interface IHostResolver
 {
     Task<IReadOnlyList<IPAddress>> AddressesAsync(string name, CancellationToken cancellationToken);

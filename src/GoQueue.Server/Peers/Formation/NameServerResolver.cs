@@ -2,7 +2,7 @@ using System.Net;
 
 namespace GoQueue.Server.Peers.Formation;
 
-/// <summary>Everything comes from one name server, and nothing from the operating system: for names that only this server knows, as those of Consul.</summary>
+/// <summary>Resolves through one DNS server and bypasses the system resolver, for private names such as Consul's.</summary>
 internal sealed class NameServerResolver(IPEndPoint server) : IHostResolver
 {
     private readonly IPEndPoint[] servers = [server];
@@ -21,7 +21,10 @@ internal sealed class NameServerResolver(IPEndPoint server) : IHostResolver
         return [.. answers.SelectMany(static answer => answer?.Addresses ?? [])];
     }
 
-    /// <summary>With addresses for the hosts, which nobody else could look up; a host without one is left out until it has one.</summary>
+    /// <summary>
+    /// Returns SRV records with their hosts resolved to addresses, because other resolvers do not know them. Omits hosts that have no
+    /// address yet.
+    /// </summary>
     public async Task<IReadOnlyList<ServiceRecord>> ServicesAsync(string name, CancellationToken cancellationToken)
     {
         DnsAnswer? answer = await NameServers.AskAsync(servers, name.TrimEnd('.'), DnsType.Service, cancellationToken);

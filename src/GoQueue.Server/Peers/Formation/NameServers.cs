@@ -3,12 +3,12 @@ using System.Net.Sockets;
 
 namespace GoQueue.Server.Peers.Formation;
 
-/// <summary>Asks name servers over UDP, one after the other until one answers.</summary>
+/// <summary>Queries DNS servers over UDP in turn until one responds.</summary>
 internal static class NameServers
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
-    /// <summary>What the first server that answers knows of the name; null when none does, or the name is none that DNS has.</summary>
+    /// <summary>Returns the first response, or null if no server responds or the name is invalid.</summary>
     public static async Task<DnsAnswer?> AskAsync(IReadOnlyList<IPEndPoint> servers, string name, DnsType type, CancellationToken cancellationToken)
     {
         foreach (IPEndPoint server in servers)
@@ -35,7 +35,7 @@ internal static class NameServers
             }
 
             using Socket socket = new(server.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
-            await socket.ConnectAsync(server, patience.Token); // answers of others are not taken
+            await socket.ConnectAsync(server, patience.Token); // ignores datagrams from other hosts
             await socket.SendAsync(question, patience.Token);
             byte[] answer = new byte[DnsMessage.MaxBytes];
             while (true)

@@ -7,17 +7,17 @@ using Endpoint = GoQueue.Metadata.Brokers.Endpoint;
 
 namespace GoQueue.Server.Peers.Formation;
 
-/// <summary>Under which addresses others reach this node: what it was told to say, else the static list, else what it listens on.</summary>
+/// <summary>Determines this node's advertised addresses from the static peer list, the advertise options or the bind address.</summary>
 internal static class NodeAddresses
 {
     /// <summary>
-    /// What the node says in its greetings, port 0 for the one that is listened on; null leaves it to where they come from. That is also so for a node that is found by a name:
-    /// the name is better than any address.
+    /// Returns the address sent in peer handshakes; port 0 means the bound port. Null makes peers use the source address. A node discovered
+    /// through DNS also returns null, because its name is more stable than an address.
     /// </summary>
     public static Endpoint? Greeting(ServerOptions options) =>
         Listed(options) ?? options.Cluster.AdvertisedPeer ?? (options.Cluster.SeedDns is not null || IsEveryAddress(options.Listeners.Bind) ? null : new Endpoint(options.Listeners.Bind.ToString(), 0));
 
-    /// <summary>For other nodes; null for a node that is found by a name and leaves it to that.</summary>
+    /// <summary>Returns the advertised peer address, or null if DNS discovery determines it.</summary>
     public static Endpoint? Peer(ServerOptions options, int boundPort)
     {
         return options.Cluster switch
@@ -29,8 +29,8 @@ internal static class NodeAddresses
         };
     }
 
-    /// <summary>What is registered in the cluster's metadata.</summary>
-    /// <param name="peer">As other nodes really reach this one.</param>
+    /// <summary>Returns the endpoints to register in the cluster metadata.</summary>
+    /// <param name="peer">The address at which other nodes actually reach this node.</param>
     public static BrokerEndpoints Registered(ServerOptions options, ServerAddresses bound, Endpoint peer)
     {
         string host = IsEveryAddress(options.Listeners.Bind) ? peer.Host : HostOf(options);

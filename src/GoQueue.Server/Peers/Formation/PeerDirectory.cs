@@ -8,10 +8,11 @@ using GoQueue.Metadata.Quorum;
 namespace GoQueue.Server.Peers.Formation;
 
 /// <summary>
-/// Keeps the transport's list of peers: every member of the quorum and every registered broker. Where a node is, say in this order: its registration, the
-/// configured list, and the quorum or else the genesis. All of them are told, because a node may have moved, and its registration follows only when a majority finds together.
+/// Maintains the transport's peer list: all quorum members and registered brokers. Addresses come, in order of preference, from the
+/// registration, the configured list, and the quorum or else the genesis. The transport gets all of them, because a node that moved can
+/// update its registration only after a majority has reconnected.
 /// </summary>
-/// <param name="callers">Nodes of this cluster that have made a link to this one.</param>
+/// <param name="callers">The cluster's nodes that have connected to this node.</param>
 internal sealed class PeerDirectory(
     IPeerTransport transport, IReadOnlyList<PeerAddress> configured, Genesis genesis, IMetadataLog metadata, IMetadataQuorum quorum, Func<IEnumerable<PeerAddress>> callers, TimeProvider time)
 {
@@ -41,26 +42,26 @@ internal sealed class PeerDirectory(
                 await either.CancelAsync();
                 await Task.WhenAll(Ended(imageChange), Ended(statusChange));
                 cancellationToken.ThrowIfCancellationRequested();
-                await Task.Delay(Pause, time, cancellationToken); // images may follow each other by the thousand in a second
+                await Task.Delay(Pause, time, cancellationToken); // there can be thousands of images per second
                 ObjectDisposedException.ThrowIf(imageChange.Exception?.InnerException is ObjectDisposedException, metadata);
             }
         }
         catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)
         {
-            // The node stops.
+            // The node is stopping.
         }
     }
 
     private IReadOnlyList<PeerAddress> List(MetadataImage image, QuorumStatus status)
     {
-        // The genesis counts until the log says who is a member: who was removed since is not called any more.
+        // Use the genesis only until the log defines the membership, so that removed nodes are no longer contacted.
         IEnumerable<QuorumMember> members = status.Members.Count > 0 ? status.Members.Select(member => member.Member) : genesis.Voters.Concat(genesis.Learners);
         IEnumerable<PeerAddress> registered = image.Brokers
             .Where(broker => broker.Endpoints.Peer.Port > 0)
             .Select(broker => new PeerAddress(broker.Node, broker.Endpoints.Peer.Host, broker.Endpoints.Peer.Port));
 
-        // A node that joins with an empty log knows members of long ago. Who leads now may be none of them, and sends nothing more than the first message until that is
-        // answered, which takes a link to it.
+        // A node that joins with an empty log knows only old members, which may not include the current leader. The leader waits for a
+        // response to its first message, and responding requires a connection to the leader.
         IEnumerable<PeerAddress> calling = image.Version == 0 ? callers() : [];
         return [.. registered, .. configured, .. members.Select(member => new PeerAddress(member.Node, member.Host, member.Port)), .. calling];
     }

@@ -3,7 +3,7 @@ using System.Net;
 
 namespace GoQueue.Server.Peers.Formation;
 
-/// <summary>What resolv.conf says: which servers to ask, and which suffixes to try.</summary>
+/// <summary>The name servers and search suffixes from resolv.conf.</summary>
 internal sealed record ResolverConfiguration(IReadOnlyList<IPEndPoint> Servers, IReadOnlyList<string> Suffixes, int Dots)
 {
     private const int DnsPort = 53;
@@ -46,7 +46,10 @@ internal sealed record ResolverConfiguration(IReadOnlyList<IPEndPoint> Servers, 
         return new ResolverConfiguration(servers.Count > 0 ? servers : [new IPEndPoint(IPAddress.Loopback, DnsPort)], suffixes, dots);
     }
 
-    /// <summary>Full names to ask for, in order: as it is first when it has enough dots, last otherwise; only as it is when it ends with one.</summary>
+    /// <summary>
+    /// Returns the names to query, in order. The unmodified name comes first if it has enough dots, otherwise last. A name with a trailing
+    /// dot gets no suffixes.
+    /// </summary>
     public IEnumerable<string> Candidates(string name)
     {
         if (name.EndsWith('.'))

@@ -4,8 +4,8 @@ using System.Net.Sockets;
 namespace GoQueue.Server.Peers.Formation;
 
 /// <summary>
-/// Addresses come from the operating system. It does not look up SRV records, so those are asked for here, over UDP from the name servers of
-/// /etc/resolv.conf, with its search list.
+/// Resolves addresses through the operating system. The OS resolver does not support SRV records, so those are queried over UDP, using the
+/// servers and search list in /etc/resolv.conf.
 /// </summary>
 internal sealed class SystemResolver(string configurationFile = "/etc/resolv.conf") : IHostResolver
 {
@@ -26,7 +26,7 @@ internal sealed class SystemResolver(string configurationFile = "/etc/resolv.con
         ResolverConfiguration configuration = ResolverConfiguration.Read(configurationFile);
         foreach (string candidate in configuration.Candidates(name))
         {
-            // One that knows of none: perhaps the name is meant with another suffix.
+            // If there are no records, try the next suffix.
             DnsAnswer? answer = await NameServers.AskAsync(configuration.Servers, candidate, DnsType.Service, cancellationToken);
             if (answer is { Services.Count: > 0 })
             {

@@ -9,18 +9,18 @@ using GoQueue.Server.Peers.Protocol;
 
 namespace GoQueue.Server.Peers.Links;
 
-/// <summary>What came of an attempt to connect.</summary>
+/// <summary>The result of a connection attempt.</summary>
 internal enum DialResult
 {
     Connected,
 
-    /// <summary>Nobody listens there.</summary>
+    /// <summary>The connection was refused; no process is listening.</summary>
     Refused,
 
-    /// <summary>No answer, or it broke off: nothing is known.</summary>
+    /// <summary>The attempt timed out or was interrupted, so the peer's state is unknown.</summary>
     Unanswered,
 
-    /// <summary>Somebody is there and does not take this node, or is not who was expected.</summary>
+    /// <summary>The peer rejected this node, or is not the expected node.</summary>
     Rejected,
 }
 
@@ -30,7 +30,7 @@ internal sealed record DialOutcome(DialResult Result, PeerWire? Wire, PeerIdenti
     public ClusterSecret? Secret { get; init; }
 }
 
-/// <summary>Connects to other nodes and says hello.</summary>
+/// <summary>Connects to other nodes and performs the handshake.</summary>
 internal sealed class Dialer(PeerTransportOptions options, Func<PeerIdentity> self, TimeProvider time)
 {
     public async Task<DialOutcome> DialAsync(string host, int port, HelloPurpose purpose, PeerChannel channel, ulong link, NodeId? expected, CancellationToken cancellationToken)
@@ -126,7 +126,7 @@ internal sealed class Dialer(PeerTransportOptions options, Func<PeerIdentity> se
     private static DialOutcome Failed(DialResult result, string detail) => new(result, null, null, RefusalReason.None, detail);
 }
 
-/// <summary>Whether two nodes that met may talk. Both sides decide by the same rules.</summary>
+/// <summary>Validates peer identities during the handshake. Both sides apply the same checks.</summary>
 internal static class Introductions
 {
     public const string HowToAuthenticate = "give every node the same secret in peer-auth.secret-file, or configure peer-tls";
@@ -135,7 +135,7 @@ internal static class Introductions
     public static bool IsOwnProbe(PeerIdentity own, PeerIdentity other, bool isProbe) =>
         isProbe && own.Node == other.Node && own.Incarnation == other.Incarnation;
 
-    /// <param name="isProbe">It only asks who is there; it may be the node itself that finds its own address.</param>
+    /// <param name="isProbe">The connection only queries the listener's identity, so a node may be probing its own address.</param>
     public static (RefusalReason Reason, string Detail) Judge(PeerIdentity own, PeerIdentity other, bool isProbe)
     {
         if (own.ClusterId is { } ours && other.ClusterId is { } theirs && ours != theirs)

@@ -5,15 +5,16 @@ using GoQueue.Server.Peers.Protocol;
 
 namespace GoQueue.Server.Peers.Links;
 
-/// <summary>The links that others made to this node: for each node one at a time, of one disk.</summary>
+/// <summary>Tracks inbound links: at most one per node, from one incarnation.</summary>
 internal sealed class InboundLinks
 {
     private readonly Lock gate = new();
     private readonly Dictionary<NodeId, Link> links = [];
 
     /// <summary>
-    /// Takes a connection, or says why not. A newer link of the same disk replaces the one before, which its maker gave up. Another disk under the
-    /// same id is refused while the first is there: a node that was wiped comes back after its old connections broke, so this is a second node.
+    /// Admits a connection or returns the reason for rejection. A new link from the same incarnation replaces the abandoned one. A
+    /// different incarnation is rejected while the first is connected: a wiped node returns only after its old connections have closed, so
+    /// this must be a duplicate node ID.
     /// </summary>
     public (RefusalReason Reason, string Detail) Admit(Hello hello, PeerConnection connection)
     {
@@ -51,7 +52,7 @@ internal sealed class InboundLinks
         return (RefusalReason.None, string.Empty);
     }
 
-    /// <summary>A connection ended, and with it its link.</summary>
+    /// <summary>Removes a closed connection and closes the rest of its link.</summary>
     public void Remove(PeerConnection connection)
     {
         List<PeerConnection> rest;
@@ -84,7 +85,7 @@ internal sealed class InboundLinks
         }
     }
 
-    /// <summary>Ends all links; their makers make them anew and show again who they are.</summary>
+    /// <summary>Closes all links, which forces the peers to reconnect and repeat the handshake.</summary>
     public void EndAll() => EndAll(All());
 
     private static void EndAll(List<PeerConnection> connections) => connections.ForEach(static connection => connection.End(ConnectionEnd.EndedHere));

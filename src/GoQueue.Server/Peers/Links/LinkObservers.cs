@@ -3,7 +3,9 @@ using GoQueue.Core.Peers;
 
 namespace GoQueue.Server.Peers.Links;
 
-/// <summary>Tells of links, in order, each change once; and tells late observers of the links that are up.</summary>
+/// <summary>
+/// Notifies observers of each link state change once, in order. A new observer is notified of the links that are already up.
+/// </summary>
 internal sealed class LinkObservers(ILogger log)
 {
     private readonly Lock gate = new();
@@ -25,7 +27,9 @@ internal sealed class LinkObservers(ILogger log)
         }
     }
 
-    /// <summary>False when nobody was told: nothing changed, or the link was taken out of the list and a new one may speak for that node.</summary>
+    /// <summary>
+    /// Reports a change. Returns false without notifying if the state is unchanged, or if the link was removed and may have been replaced.
+    /// </summary>
     public bool Tell(PeerLinkChange change, OutboundLink source)
     {
         lock (gate)
@@ -50,7 +54,7 @@ internal sealed class LinkObservers(ILogger log)
         }
     }
 
-    /// <summary>The node is no peer any more; nobody is told.</summary>
+    /// <summary>Removes a former peer's state without notifying observers.</summary>
     public void Forget(NodeId peer)
     {
         lock (gate)

@@ -1,6 +1,6 @@
 namespace GoQueue.Server.Peers.Links;
 
-/// <summary>Keeps a caller that comes again and again from filling the log: the same thing is news once a minute.</summary>
+/// <summary>Limits each distinct log message to once per minute, so that a retrying peer cannot flood the log.</summary>
 internal sealed class OncePerMinute(TimeProvider time)
 {
     private const int MaxRemembered = 256;

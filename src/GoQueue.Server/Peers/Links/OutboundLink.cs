@@ -6,20 +6,21 @@ using GoQueue.Server.Peers.Protocol;
 namespace GoQueue.Server.Peers.Links;
 
 /// <summary>
-/// The link from here to one other node: three connections, one for each channel, that come up and go down together. Every node makes its own
-/// links, also to nodes that have made one to it: so each sees for itself when an attempt is refused.
+/// The outbound link to one node: three connections, one per channel, that open and close together. Every node opens its own links, even to
+/// nodes that have connected to it, so that it observes refused connections directly.
 /// </summary>
 /// <remarks>
-/// down -> dial all three -> up -> one ends -> all end -> down. After a connection closed by the other end the next attempt is made at once,
-/// because a refused one is proof that the process is gone; other attempts wait, longer each time.
-/// A node may have moved: attempts go through all addresses that are known for it. Only the one where it was last reached, or the first before that, is proof of anything.
+/// down -> dial all three -> up -> one closes -> all close -> down. After a remote close the link reconnects immediately, because a refused
+/// connection proves that the process is gone. Other retries use increasing backoff.
+/// Attempts rotate through all known addresses, because the node may have moved. Only a failure at the last working address (initially the
+/// first) counts as evidence.
 /// </remarks>
 internal sealed class OutboundLink : IAsyncDisposable
 {
     private static readonly PeerChannel[] Channels = [PeerChannel.Control, PeerChannel.Request, PeerChannel.Bulk];
     private static readonly TimeSpan FirstBackoff = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>A link that broke sooner was not worth a fresh start of the pauses.</summary>
+    /// <summary>The minimum uptime of a link that resets the backoff.</summary>
     private static readonly TimeSpan Lasting = TimeSpan.FromMilliseconds(200);
 
     private readonly Func<string?> clusterId;
@@ -28,11 +29,11 @@ internal sealed class OutboundLink : IAsyncDisposable
     private readonly LinkObservers observers;
     private readonly TimeProvider time;
     private readonly ILogger log;
-    private readonly OncePerMinute said; // it is tried again and again
+    private readonly OncePerMinute said; // rate-limits the logs of repeated attempts
     private readonly CancellationTokenSource stopping = new();
     private volatile PeerConnection[]? up;
     private volatile PeerAddress[] given;
-    private volatile PeerAddress? heard; // where the node said that it is when it made a link to this one
+    private volatile PeerAddress? heard; // the address that the node advertised on its inbound link
     private PeerAddress proven;
     private CancellationTokenSource? pausing;
     private volatile bool nudged;
@@ -41,8 +42,8 @@ internal sealed class OutboundLink : IAsyncDisposable
     private Guid incarnation;
     private Task loop = Task.CompletedTask;
 
-    /// <param name="addresses">Of one node, the likeliest first.</param>
-    /// <param name="clusterId">Which the node belongs to now.</param>
+    /// <param name="addresses">The node's addresses, most likely first.</param>
+    /// <param name="clusterId">Returns this node's current cluster ID.</param>
     public OutboundLink(PeerAddress[] addresses, Func<string?> clusterId, PeerTransportOptions options, Dialer dialer, LinkObservers observers, TimeProvider time, ILogger log)
     {
         given = addresses;
@@ -56,16 +57,16 @@ internal sealed class OutboundLink : IAsyncDisposable
         said = new OncePerMinute(time);
     }
 
-    /// <summary>Where the node is reached now, or is tried next.</summary>
+    /// <summary>The current address, or the next one to try.</summary>
     public PeerAddress Address { get; private set; }
 
-    /// <summary>What the node said when it was reached last; null before that.</summary>
+    /// <summary>The format level from the node's last handshake; null before the first.</summary>
     public byte? Level => level is >= 0 and int said ? (byte)said : null;
 
     /// <summary>Whether the node proved a cluster secret in the most recent successful handshake.</summary>
     public bool HasAuthenticated => hasAuthenticated;
 
-    /// <summary>It was taken out of the list: nobody is told of it any more.</summary>
+    /// <summary>Whether the link was removed. Observers no longer receive its changes.</summary>
     public bool IsStopped => stopping.IsCancellationRequested;
 
     public void Start() => loop = Task.Run(RunAsync);
@@ -86,7 +87,7 @@ internal sealed class OutboundLink : IAsyncDisposable
         }
     }
 
-    /// <summary>What is known of the node's addresses has changed. A link to one that is not among them any more is made anew.</summary>
+    /// <summary>Updates the known addresses. Reconnects if the current address is no longer among them.</summary>
     public void Know(PeerAddress[] addresses)
     {
         if (given.SequenceEqual(addresses))
@@ -102,14 +103,14 @@ internal sealed class OutboundLink : IAsyncDisposable
         }
     }
 
-    /// <summary>The node made a link to this one and said where it is.</summary>
+    /// <summary>Records the address that the node advertised on an inbound link.</summary>
     public void Heard(PeerAddress address)
     {
         heard = address;
         Nudge();
     }
 
-    /// <summary>There is news that the node is there: the next attempt is made now.</summary>
+    /// <summary>Skips the backoff, because the node is known to be up.</summary>
     public void Nudge()
     {
         nudged = true;
@@ -119,11 +120,11 @@ internal sealed class OutboundLink : IAsyncDisposable
         }
         catch (ObjectDisposedException)
         {
-            // The pause is over already.
+            // The backoff has already ended.
         }
     }
 
-    /// <summary>Makes the link anew, so that both sides show again who they are.</summary>
+    /// <summary>Reconnects, so that both sides repeat the handshake.</summary>
     public void Relink()
     {
         foreach (PeerConnection connection in up ?? [])
@@ -134,7 +135,7 @@ internal sealed class OutboundLink : IAsyncDisposable
         Nudge();
     }
 
-    /// <summary>Nothing is sent from now on.</summary>
+    /// <summary>Stops the link. Nothing is sent afterwards.</summary>
     public void Stop()
     {
         stopping.Cancel();
@@ -186,11 +187,11 @@ internal sealed class OutboundLink : IAsyncDisposable
         }
         catch (OperationCanceledException) when (IsStopped)
         {
-            // Told to stop in the middle of an attempt.
+            // Stopped during a connection attempt.
         }
     }
 
-    /// <summary>The same address until it fails, then the one after it.</summary>
+    /// <summary>Returns the current address, or the next one after a failure.</summary>
     private PeerAddress Next(bool hasFailed)
     {
         PeerAddress[] known = heard is { } said && !given.Contains(said) ? [.. given, said] : given;
@@ -198,7 +199,7 @@ internal sealed class OutboundLink : IAsyncDisposable
         return now < 0 ? known[0] : known[(now + (hasFailed ? 1 : 0)) % known.Length];
     }
 
-    /// <summary>Carries the link until it ends. The new state is told before the connections are cleared away.</summary>
+    /// <summary>Runs the link until it closes. Reports the new state before disposing the connections.</summary>
     private async Task<ConnectionEnd> ServeAsync(PeerConnection[] connections, string? shown)
     {
         foreach (PeerConnection connection in connections)
@@ -210,7 +211,7 @@ internal sealed class OutboundLink : IAsyncDisposable
         Tell(PeerLinkState.Up);
         if (IsStopped || shown != clusterId())
         {
-            Relink(); // whoever asked for that while the link was being made did not find it
+            Relink(); // a stop or cluster change during the dial missed these connections
         }
 
         ConnectionEnd end = await await Task.WhenAny(connections.Select(connection => connection.Ended));
@@ -236,7 +237,7 @@ internal sealed class OutboundLink : IAsyncDisposable
             {
                 if (outcome.Wire is { } unused)
                 {
-                    await unused.DisposeAsync(); // another process than a moment ago
+                    await unused.DisposeAsync(); // the peer process changed between connections
                 }
 
                 await DisposeAsync(made);

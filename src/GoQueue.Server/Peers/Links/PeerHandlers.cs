@@ -7,7 +7,7 @@ using GoQueue.Server.Peers.Protocol;
 
 namespace GoQueue.Server.Peers.Links;
 
-/// <summary>Who receives which kind on this node, and the receiving end of connections that others made: messages and requests.</summary>
+/// <summary>Dispatches the messages and requests of inbound connections to the handler registered for their kind.</summary>
 internal sealed class PeerHandlers(NodeId self, PeerGate gate, ILogger log) : IFrameReceiver
 {
     private readonly ConcurrentDictionary<PeerMessageKind, Action<PeerMessage>> messages = new();
@@ -94,7 +94,7 @@ internal sealed class PeerHandlers(NodeId self, PeerGate gate, ILogger log) : IF
         _ = HandleAsync(connection, header, payload, handler!);
     }
 
-    /// <summary>Never fails; the handler's own failure is answered.</summary>
+    /// <summary>Runs a handler. Never throws; a handler exception becomes an error reply.</summary>
     private async Task HandleAsync(
         PeerConnection connection, FrameHeader header, SharedBuffer payload, Func<PeerMessage, CancellationToken, ValueTask<Result<PeerReply>>> handler)
     {
@@ -113,7 +113,7 @@ internal sealed class PeerHandlers(NodeId self, PeerGate gate, ILogger log) : IF
         }
         catch (OperationCanceledException) when (connection.Ending.IsCancellationRequested)
         {
-            // Nobody waits for the answer.
+            // The caller no longer waits for the reply.
         }
         catch (Exception failure)
         {
@@ -143,7 +143,7 @@ internal sealed class PeerHandlers(NodeId self, PeerGate gate, ILogger log) : IF
         }
         else if (!connection.TrySend(frame))
         {
-            // It was handled, so the code must not say otherwise.
+            // The request was handled, so the error code must not imply otherwise.
             Refuse(
                 connection, header,
                 new Error(ErrorCode.OutcomeUnknown, $"node {self} handled the request, but its {connection.Channel} queue is full"));

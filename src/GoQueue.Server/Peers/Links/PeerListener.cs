@@ -12,8 +12,8 @@ using Microsoft.Extensions.Options;
 namespace GoQueue.Server.Peers.Links;
 
 /// <summary>
-/// The peer port. It stands on Kestrel's socket transport, but not under the web server: other nodes must reach this one before its broker is open
-/// and until it has handed over its work, while the web server stops first.
+/// Listens on the peer port. Uses Kestrel's socket transport outside the web server, because peers must reach this node before its broker
+/// opens and until it has handed over its work, whereas the web server stops first.
 /// </summary>
 internal sealed class PeerListener(
     PeerTransportOptions options, Func<PeerIdentity> self, PeerHandlers handlers, InboundLinks links, Action<Hello, string> onLink, TimeProvider time, ILoggerFactory logging)
@@ -29,7 +29,7 @@ internal sealed class PeerListener(
 
     public IPEndPoint Endpoint => (IPEndPoint)(listener ?? throw new InvalidOperationException("the peer port is not open")).EndPoint;
 
-    /// <exception cref="IOException">The address is in use or not one of this machine.</exception>
+    /// <exception cref="IOException">The address is in use or is not local.</exception>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         SocketTransportFactory sockets = new(Options.Create(new SocketTransportOptions { NoDelay = true, MaxReadBufferSize = 1 << 20, UnsafePreferInlineScheduling = true /* handlers do not block */ }), logging);
@@ -100,7 +100,7 @@ internal sealed class PeerListener(
         }
     }
 
-    /// <summary>One connection from its first byte to its end. Never fails.</summary>
+    /// <summary>Serves one connection until it closes. Never throws.</summary>
     private async Task ServeAsync(ConnectionContext accepted)
     {
         PeerWire wire = ListenedWire.Of(accepted);
@@ -127,7 +127,7 @@ internal sealed class PeerListener(
         }
         catch (Exception)
         {
-            // It broke off during the handshake: whoever it was comes again.
+            // The connection broke during the handshake; the peer retries.
         }
 
         if (connection is not null)
@@ -194,7 +194,8 @@ internal sealed class PeerListener(
 
         try
         {
-            ushort version = Greeting.Choose(hello.LowestVersion, hello.HighestVersion) ?? Greeting.Version; // they meet: it was read
+            // The version ranges overlap, or parsing would have failed.
+            ushort version = Greeting.Choose(hello.LowestVersion, hello.HighestVersion) ?? Greeting.Version;
             await Handshake.SendAsync(wire, Greeting.Write(new Welcome(version, own, RefusalReason.None, string.Empty)));
         }
         catch
@@ -205,7 +206,7 @@ internal sealed class PeerListener(
 
         if (own.ClusterId != self().ClusterId)
         {
-            connection.End(ConnectionEnd.EndedHere); // the links were being made anew just then; this one was missed
+            connection.End(ConnectionEnd.EndedHere); // the reconnect after a cluster change missed this connection
         }
 
         if (isLink && hello.Channel == Core.Peers.PeerChannel.Control)

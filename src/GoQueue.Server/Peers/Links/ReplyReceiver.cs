@@ -4,7 +4,7 @@ using GoQueue.Server.Peers.Protocol;
 
 namespace GoQueue.Server.Peers.Links;
 
-/// <summary>The receiving end of connections that this side made: only replies come back.</summary>
+/// <summary>Receives the frames of outbound connections, which carry only replies.</summary>
 internal sealed class ReplyReceiver : IFrameReceiver
 {
     public static readonly ReplyReceiver Instance = new();

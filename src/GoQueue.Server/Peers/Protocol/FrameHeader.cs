@@ -7,7 +7,7 @@ namespace GoQueue.Server.Peers.Protocol;
 
 /// <summary>The 24 bytes before every payload (docs/internals/peer-protocol.md). Integers are big-endian.</summary>
 /// <param name="Length">Bytes of the payload.</param>
-/// <param name="Correlation">Joins a reply to its request; zero for the rest.</param>
+/// <param name="Correlation">Matches a reply to its request; zero for other frames.</param>
 /// <param name="PayloadCrc">CRC-32C of the payload.</param>
 internal readonly record struct FrameHeader(FrameType Type, PeerChannel Channel, PeerMessageKind Kind, ulong Correlation, int Length, uint PayloadCrc)
 {
@@ -33,8 +33,8 @@ internal readonly record struct FrameHeader(FrameType Type, PeerChannel Channel,
     }
 
     /// <summary>
-    /// Reads a header that came by <paramref name="channel"/>. Nothing in it is believed before its checksum, and no length beyond the channel's
-    /// bound ever. A stream with one bad header has lost its place: the connection ends.
+    /// Parses a header received on <paramref name="channel"/>. Verifies the checksum before using any field, and rejects lengths above the
+    /// channel's limit. A bad header means that framing is lost, so the connection must close.
     /// </summary>
     public static bool TryRead(ReadOnlySpan<byte> bytes, PeerChannel channel, out FrameHeader header, [NotNullWhen(false)] out string? problem)
     {

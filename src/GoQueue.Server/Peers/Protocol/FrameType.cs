@@ -1,21 +1,21 @@
 namespace GoQueue.Server.Peers.Protocol;
 
-/// <summary>What a frame is. Numbers are part of the peer protocol (docs/internals/peer-protocol.md).</summary>
+/// <summary>The type of a frame. The values are part of the peer protocol (docs/internals/peer-protocol.md).</summary>
 internal enum FrameType : byte
 {
     None = 0,
 
-    /// <summary>Says only that the sender lives. No payload.</summary>
+    /// <summary>Shows that the sender is alive. No payload.</summary>
     KeepAlive = 1,
 
-    /// <summary>A message that nobody answers.</summary>
+    /// <summary>A one-way message.</summary>
     Message = 2,
 
-    /// <summary>A call; answered by a reply or refusal with the same correlation.</summary>
+    /// <summary>A call. Its reply or error has the same correlation ID.</summary>
     Request = 3,
 
     Reply = 4,
 
-    /// <summary>Payload: an error code (int32) and its sentence in UTF-8.</summary>
+    /// <summary>An error reply. Payload: the error code (int32) and a UTF-8 message.</summary>
     Refusal = 5,
 }

@@ -6,17 +6,17 @@ using GoQueue.Core.Peers;
 
 namespace GoQueue.Server.Peers.Protocol;
 
-/// <summary>Why a connection is made.</summary>
+/// <summary>The purpose of a connection.</summary>
 internal enum HelloPurpose : byte
 {
     /// <summary>To carry one channel of a link.</summary>
     Link = 0,
 
-    /// <summary>To ask who is there; it is closed after the answer.</summary>
+    /// <summary>To query the listener's identity. The connection closes after the response.</summary>
     Probe = 1,
 }
 
-/// <summary>Why a connection was not taken. Numbers are part of the protocol.</summary>
+/// <summary>Why a connection was rejected. The values are part of the protocol.</summary>
 internal enum RefusalReason : ushort
 {
     None = 0,
@@ -30,33 +30,33 @@ internal enum RefusalReason : ushort
     Unauthenticated = 8,
 }
 
-/// <summary>The first thing on a connection, said by the side that made it.</summary>
-/// <param name="Link">Drawn for each link: its three connections belong together.</param>
-/// <param name="Expected">Who should be there; null for a probe.</param>
+/// <summary>The first handshake message, sent by the connecting side.</summary>
+/// <param name="Link">A random ID shared by the three connections of a link.</param>
+/// <param name="Expected">The expected ID of the listening node; null for a probe.</param>
 internal sealed record Hello(
     ushort LowestVersion, ushort HighestVersion, HelloPurpose Purpose, PeerChannel Channel, ulong Link, PeerIdentity Sender, NodeId? Expected);
 
-/// <summary>The answer: either welcome, with the version to speak, or a refusal with its reason in words.</summary>
+/// <summary>The handshake response: the negotiated version, or a rejection with its reason.</summary>
 internal sealed record Welcome(ushort Version, PeerIdentity? Sender, RefusalReason Reason, string Detail);
 
 /// <summary>
-/// Reads and writes hello and welcome. Their first 16 bytes keep their meaning in every version, and readers ignore what follows the fields
-/// they know: so two versions can always tell each other that they do not fit (docs/internals/peer-protocol.md).
+/// Encodes and decodes the hello and welcome messages. Their first 16 bytes mean the same in every version, and readers ignore unknown
+/// trailing fields, so a version mismatch can always be reported (docs/internals/peer-protocol.md).
 /// </summary>
 internal static class Greeting
 {
     /// <summary>
-    /// The highest version of the protocol that this program speaks. It stands for every layout of every message between nodes, not only for the frames: whoever
-    /// changes one in a way that an older node does not read raises it, once between two releases, and adds a line to the table in docs/internals/peer-protocol.md.
+    /// The highest supported protocol version. It covers all messages between nodes, not only the framing. For a change that older nodes
+    /// cannot read, increment it (once per release) and add a row to the table in docs/internals/peer-protocol.md.
     /// </summary>
     public const ushort Version = 2;
 
-    /// <summary>The lowest that it still speaks: its own, because nothing older was ever released.</summary>
+    /// <summary>The lowest supported version. It equals the current one, because no older version was released.</summary>
     public const ushort LowestVersion = 2;
 
     public const int PrefixSize = 16;
 
-    /// <summary>Bytes after the prefix.</summary>
+    /// <summary>The maximum number of bytes after the prefix.</summary>
     public const int MaxBody = 1024;
 
     private const uint Magic = 0x47515052; // "GQPR"
@@ -65,7 +65,7 @@ internal static class Greeting
     private const int LengthAt = 8;
     private const int CrcAt = 12;
 
-    /// <summary>The version that both sides speak, the highest of them; null when their ranges do not meet.</summary>
+    /// <summary>Returns the highest common version, or null if the ranges do not overlap.</summary>
     public static ushort? Choose(ushort lowest, ushort highest)
     {
         ushort chosen = Math.Min(highest, Version);
@@ -106,10 +106,10 @@ internal static class Greeting
             ? bytes[PrefixSize..].ToArray()
             : null;
 
-    /// <summary>Whether the first bytes can be the beginning of a greeting. At least four are looked at.</summary>
+    /// <summary>Returns whether the input starts with the handshake magic. Requires at least four bytes.</summary>
     public static bool HasMagic(ReadOnlySpan<byte> bytes) => BinaryPrimitives.ReadUInt32BigEndian(bytes) == Magic;
 
-    /// <summary>Bytes that follow the prefix; negative when that is not believable.</summary>
+    /// <summary>Returns the body length from the prefix, or a negative value if it exceeds the limit.</summary>
     public static int BodyLength(ReadOnlySpan<byte> prefix)
     {
         uint length = BinaryPrimitives.ReadUInt32BigEndian(prefix[LengthAt..]);

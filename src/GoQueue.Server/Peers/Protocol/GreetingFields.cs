@@ -4,7 +4,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Server.Peers.Protocol;
 
-/// <summary>Writes the fields of a greeting one after the other.</summary>
+/// <summary>Writes the fields of a handshake message in order.</summary>
 internal sealed class GreetingWriter
 {
     private readonly byte[] bytes = new byte[Greeting.MaxBody];
@@ -24,7 +24,7 @@ internal sealed class GreetingWriter
         Invariant.Check(written, "an id has 16 bytes");
     }
 
-    /// <summary>Up to 255 characters of ASCII behind their count.</summary>
+    /// <summary>Writes a length-prefixed ASCII string of up to 255 characters.</summary>
     public void Text(string value)
     {
         Invariant.Check(value.Length <= byte.MaxValue, "a name in a greeting has at most 255 characters");
@@ -32,7 +32,7 @@ internal sealed class GreetingWriter
         Encoding.ASCII.GetBytes(value, Next(value.Length));
     }
 
-    /// <summary>A sentence in UTF-8 behind its byte count, cut to fit.</summary>
+    /// <summary>Writes a length-prefixed UTF-8 string, truncated to fit.</summary>
     public void LongText(string value)
     {
         byte[] utf8 = Encoding.UTF8.GetBytes(value);
@@ -49,7 +49,9 @@ internal sealed class GreetingWriter
     }
 }
 
-/// <summary>Reads them back. Bytes that are missing make it broken, and every field after that empty; it never throws.</summary>
+/// <summary>
+/// Reads the fields of a handshake message. Never throws: truncated input sets <c>IsBroken</c>, and later fields read as empty.
+/// </summary>
 internal ref struct GreetingReader(ReadOnlySpan<byte> bytes)
 {
     private ReadOnlySpan<byte> rest = bytes;
@@ -64,7 +66,7 @@ internal ref struct GreetingReader(ReadOnlySpan<byte> bytes)
 
     public Guid Guid() => Next(16) is { Length: 16 } field ? new Guid(field, bigEndian: true) : default;
 
-    /// <summary>Printable ASCII; anything else makes the reader broken, so that no name carries a line break into a log.</summary>
+    /// <summary>Reads printable ASCII. Other bytes set <c>IsBroken</c>, so that names cannot inject line breaks into logs.</summary>
     public string Text()
     {
         ReadOnlySpan<byte> field = Next(Byte());

@@ -3,7 +3,7 @@ using GoQueue.Server.Peers.Connections;
 
 namespace GoQueue.Server.Peers.Protocol;
 
-/// <summary>What a side heard in a handshake: a greeting, or why there is none.</summary>
+/// <summary>The result of reading a handshake message: the message or an error.</summary>
 internal readonly record struct Heard<T>(T? Greeting, RefusalReason Reason, string Problem)
     where T : class
 {
@@ -13,14 +13,16 @@ internal readonly record struct Heard<T>(T? Greeting, RefusalReason Reason, stri
     public static Heard<T> Not(RefusalReason reason, string problem) => new(null, reason, problem);
 }
 
-/// <summary>The first exchange on a connection, from both sides. Bounded in bytes here and in time by the caller's token.</summary>
+/// <summary>Reads and sends handshake messages for both sides. This class limits their size; the caller's token limits the time.</summary>
 internal static class Handshake
 {
-    private const ushort HandshakeRecord = 0x1603; // how TLS begins
+    private const ushort HandshakeRecord = 0x1603; // the first bytes of a TLS handshake
 
     public static ValueTask SendAsync(PeerWire wire, byte[] greeting) => wire.SendAsync([new ArraySegment<byte>(greeting)]);
 
-    /// <summary>For the accepting side. Callers that speak something else are told apart, because people must find out whom they called.</summary>
+    /// <summary>
+    /// Reads the hello on the accepting side. Recognizes other protocols, to help diagnose clients that use the wrong port.
+    /// </summary>
     public static async Task<Heard<Hello>> ReadHelloAsync(PeerWire wire, CancellationToken cancellationToken)
     {
         (byte[]? bytes, string problem) = await ReadAsync(wire, cancellationToken);
@@ -43,14 +45,14 @@ internal static class Handshake
             : Heard<Hello>.Not(RefusalReason.Malformed, "the caller's handshake message is corrupt");
     }
 
-    /// <summary>For the side that connected.</summary>
+    /// <summary>Reads the welcome on the connecting side.</summary>
     public static async Task<Heard<Welcome>> ReadWelcomeAsync(PeerWire wire, CancellationToken cancellationToken)
     {
         (byte[]? bytes, string problem) = await ReadAsync(wire, cancellationToken);
         return ParseWelcome(bytes, problem);
     }
 
-    /// <summary>Takes the result of <see cref="ReadAsync"/>.</summary>
+    /// <summary>Parses the result of <see cref="ReadAsync"/>.</summary>
     public static Heard<Welcome> ParseWelcome(byte[]? bytes, string problem)
     {
         if (bytes is null)
@@ -71,7 +73,7 @@ internal static class Handshake
                 $"{Versions(Greeting.LowestVersion, Greeting.Version)}");
     }
 
-    /// <summary>A whole greeting; or null with what came instead, in words, which are empty when nothing came.</summary>
+    /// <summary>Reads one handshake message. On failure, returns null and a description, which is empty if no data arrived.</summary>
     public static async Task<(byte[]? Bytes, string Problem)> ReadAsync(PeerWire wire, CancellationToken cancellationToken)
     {
         byte[] bytes = new byte[Greeting.PrefixSize];

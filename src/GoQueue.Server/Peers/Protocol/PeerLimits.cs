@@ -3,30 +3,33 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Server.Peers.Protocol;
 
-/// <summary>Bounds of the peer protocol that are the same on every node: sender and receiver hold each other to them.</summary>
+/// <summary>Peer protocol limits. They are the same on all nodes, and both sender and receiver enforce them.</summary>
 internal static class PeerLimits
 {
-    /// <summary>What a message costs in a queue beside its payload, so that empty ones are bounded too.</summary>
+    /// <summary>The fixed queue cost of a message, which also bounds the number of empty messages.</summary>
     public const int FrameOverhead = 64;
 
-    /// <summary>Calls of one channel that wait for their reply; as many may be handled at one time for one peer.</summary>
+    /// <summary>The maximum pending calls per channel, and the maximum calls handled concurrently for one peer.</summary>
     public const int MaxCallsUnderWay = 1024;
 
-    /// <summary>Connections of others at one time: three of each of a hundred nodes, and some on their way in or out.</summary>
+    /// <summary>The maximum inbound connections: three for each of 100 nodes, plus some that are opening or closing.</summary>
     public const int MaxConnections = 512;
 
-    /// <summary>What may stand before the largest batch in one frame: an answer to a follower holds up to 8 MiB of other partitions first, and heads.</summary>
+    /// <summary>
+    /// Frame space in addition to the largest batch. A replica fetch response can first contain up to 8 MiB from other partitions, plus
+    /// headers.
+    /// </summary>
     private const int BesideLargestBatch = 16 << 20;
 
     /// <summary>The largest payload of one frame.</summary>
     public static int MaxPayload(PeerChannel channel) => channel switch
     {
         PeerChannel.Control => 4 << 20,
-        PeerChannel.Request => 32 << 20, // a forwarded HTTP body of the default size and what stands before it
+        PeerChannel.Request => 32 << 20, // a forwarded HTTP body of the default maximum size, plus headers
         _ => TopicSettings.LargestMessageBytes + BesideLargestBatch,
     };
 
-    /// <summary>Bytes queued and not yet taken by the network. One message always fits into an empty queue.</summary>
+    /// <summary>Returns the send queue limit in bytes. An empty queue always accepts one message.</summary>
     public static long MaxQueuedBytes(PeerChannel channel) => channel switch
     {
         PeerChannel.Control => 4 << 20,

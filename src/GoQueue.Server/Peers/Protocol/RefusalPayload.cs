@@ -4,10 +4,10 @@ using GoQueue.Core;
 
 namespace GoQueue.Server.Peers.Protocol;
 
-/// <summary>An error as the payload of a refusal frame: its code (int32, big-endian) and its sentence in UTF-8.</summary>
+/// <summary>Encodes the payload of an error frame: the code (big-endian int32) and a UTF-8 message.</summary>
 internal static class RefusalPayload
 {
-    /// <summary>Longer sentences are cut; they are for people.</summary>
+    /// <summary>Longer messages are truncated; they are only for display.</summary>
     private const int MaxDetailBytes = 4096;
 
     public static SharedBuffer Write(Error error)
@@ -20,7 +20,9 @@ internal static class RefusalPayload
         return payload;
     }
 
-    /// <summary>A code of a newer program that this one does not know counts as an internal error, whose outcome nobody relies on.</summary>
+    /// <summary>
+    /// Decodes an error. An unknown code from a newer version becomes Internal, which promises nothing about the outcome.
+    /// </summary>
     public static Error Read(ReadOnlySpan<byte> payload)
     {
         if (payload.Length < 4)

@@ -8,11 +8,12 @@ using Microsoft.AspNetCore.Http.Features;
 namespace GoQueue.Server.Protocols.Connections;
 
 /// <summary>
-/// Refuses every request of a connection that is not as the listener asks, without TLS or without an accepted certificate, in words and in its protocol: a handshake that fails tells a client nothing.
+/// Rejects all requests on connections that lack the required TLS or client certificate. Responds with an error in the client's protocol,
+/// because a failed handshake would give no reason.
 /// </summary>
 internal static class ClientDoor
 {
-    /// <summary>Told without a certificate: what watches a node, as kubelet does, often has none.</summary>
+    /// <summary>Paths that need no client certificate, because probes such as the kubelet often have none.</summary>
     private static readonly PathString[] Health = ["/health", "/ready", "/grpc.health.v1.Health"];
 
     public static Task PassAsync(HttpContext context, RequestDelegate next)
@@ -33,7 +34,7 @@ internal static class ClientDoor
             return next(context);
         }
 
-        context.Connection.ClientCertificate = null; // nobody behind this takes it for one that was accepted
+        context.Connection.ClientCertificate = null; // later middleware must not treat it as verified
         return listener.Kind != ListenerKind.Metrics && Health.Any(path => context.Request.Path.StartsWithSegments(path, StringComparison.Ordinal))
             ? next(context)
             : RefuseAsync(

@@ -5,14 +5,14 @@ using Microsoft.AspNetCore.Connections;
 namespace GoQueue.Server.Protocols.Connections;
 
 /// <summary>
-/// How many connections the listeners hold together; more are closed at once. Kestrel's own limit counts a connection until its handler has ended,
-/// and a flood of resets makes it lose that end now and then (see <see cref="Observability.LostConnectionLines"/>): each would take one place for
-/// ever. Here a place is given back by whichever comes first: the end of the handler, the close of the socket, or the garbage collector.
+/// Limits the total connections of all listeners and closes excess ones immediately. Kestrel's own limit counts a connection until its
+/// handler ends, and under a flood of resets some handlers never do (see <see cref="Observability.LostConnectionLines"/>), which would leak
+/// slots. Here a slot is released when the handler ends, the socket closes or the slot is finalized, whichever comes first.
 /// </summary>
-/// <param name="open">Knows who has them, and who has too many.</param>
-/// <param name="max">Places.</param>
-/// <param name="whyNoMore">Told to callers for whom there is none, and kept for the health of the node.</param>
-/// <param name="onRefusal">Called then. Must be quick.</param>
+/// <param name="open">Tracks the connections and enforces the per-address limit.</param>
+/// <param name="max">The connection limit.</param>
+/// <param name="whyNoMore">The reason given to rejected clients and kept for the node's health.</param>
+/// <param name="onRefusal">Called on each rejection. Must not block.</param>
 internal sealed class ConnectionPlaces(OpenConnections open, int max, string whyNoMore = "", Action? onRefusal = null)
 {
     private const int MaxBeingTold = 32;
@@ -23,17 +23,17 @@ internal sealed class ConnectionPlaces(OpenConnections open, int max, string why
     private int taken;
     private int beingTold;
 
-    /// <summary>Connections now.</summary>
+    /// <summary>The current number of connections.</summary>
     public int Taken => Volatile.Read(ref taken);
 
-    /// <summary>Another number of places. Connections that are open stay, however many they are.</summary>
+    /// <summary>Changes the limit. Existing connections stay open even if they exceed it.</summary>
     public void Change(int places, string why)
     {
         Volatile.Write(ref whyNoMore, why);
         Volatile.Write(ref max, places);
     }
 
-    /// <summary>A connection handler that lets the others have it while there are places.</summary>
+    /// <summary>Connection middleware that calls the next handler if a slot is free.</summary>
     public async Task AdmitAsync(ConnectionContext connection, ConnectionDelegate next)
     {
         if (Interlocked.Increment(ref taken) > Volatile.Read(ref max))
@@ -41,7 +41,7 @@ internal sealed class ConnectionPlaces(OpenConnections open, int max, string why
             Interlocked.Decrement(ref taken);
             onRefusal?.Invoke();
             await RefuseAsync(connection, next, whyNoMore);
-            return; // which closes it, once the reason is sent
+            return; // closes the connection after the reason is sent
         }
 
         if (open.TryBegin(connection, out string tooMany) is not { } client)
@@ -56,7 +56,9 @@ internal sealed class ConnectionPlaces(OpenConnections open, int max, string why
         await next(connection);
     }
 
-    /// <summary>Over TLS the reason takes a handshake, so only a few at one time are told.</summary>
+    /// <summary>
+    /// Rejects a connection. Sending the reason over TLS requires a handshake, so only a few clients at a time receive it.
+    /// </summary>
     private async Task RefuseAsync(ConnectionContext connection, ConnectionDelegate next, string why)
     {
         ListenerMark? listener = connection.Features.Get<ListenerMark>();
@@ -80,12 +82,12 @@ internal sealed class ConnectionPlaces(OpenConnections open, int max, string why
         }
     }
 
-    /// <summary>One connection's place. Reachable only from the connection and its handler, so it is collected with them.</summary>
+    /// <summary>One connection's slot. Only the connection and its handler reference it, so it is collected with them.</summary>
     private sealed class Place(ConnectionPlaces places, ClientConnection client) : IDisposable
     {
         private int isBack;
 
-#pragma warning disable MA0055 // a finalizer is the one notice of a connection that nobody holds any more
+#pragma warning disable MA0055 // only a finalizer can detect an abandoned connection
         ~Place() => GiveBack();
 #pragma warning restore MA0055
 

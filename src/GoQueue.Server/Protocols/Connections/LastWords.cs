@@ -10,7 +10,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 namespace GoQueue.Server.Protocols.Connections;
 
 /// <summary>
-/// What a caller is told whose connection is closed before its first request, in the protocol that it speaks, so that it reads why and not only that the connection was closed.
+/// Sends an error in the client's protocol before closing a connection that has not sent a request, so that the client sees the reason.
 /// </summary>
 internal static class LastWords
 {
@@ -18,12 +18,12 @@ internal static class LastWords
     private const byte GoAwayFrame = 7;
     private const int EnhanceYourCalm = 11;
 
-    /// <summary>There is no place for the connection.</summary>
+    /// <summary>Rejects a connection that exceeds a connection limit.</summary>
     public static async Task TurnAwayAsync(ConnectionContext connection, string why)
     {
         if (connection.Features.Get<ListenerMark>()?.Kind == ListenerKind.Kafka)
         {
-            return; // an answer of Kafka's belongs to a request, and there is none yet
+            return; // a Kafka response requires a request
         }
 
         bool isHttp2 = connection.Features.Get<ITlsApplicationProtocolFeature>() is { ApplicationProtocol.IsEmpty: false } chosen
@@ -32,7 +32,7 @@ internal static class LastWords
         await connection.Transport.Output.WriteAsync(isHttp2 ? GoAway(why) : Answer("503 Service Unavailable", "Retry-After: 1\r\n", ErrorCode.Overloaded, why));
     }
 
-    /// <summary>The listener has no TLS. A client that tries a handshake would wait for its answer until the time is over; this it takes for no TLS at once.</summary>
+    /// <summary>Responds to a TLS handshake on a plaintext listener, so that the client fails immediately instead of timing out.</summary>
     public static async Task AskForNoTlsAsync(ConnectionContext connection, ConnectionDelegate next)
     {
         if (await BeginsWithHandshakeAsync(connection.Transport.Input))
@@ -51,12 +51,13 @@ internal static class LastWords
         {
             ReadResult read = await input.ReadAsync();
             bool isHandshake = read.Buffer.Length >= PrefaceWatch.Tls.Length && read.Buffer.Slice(0, PrefaceWatch.Tls.Length).ToArray().AsSpan().SequenceEqual(PrefaceWatch.Tls);
-            input.AdvanceTo(isHandshake ? read.Buffer.End : read.Buffer.Start); // unread bytes would turn the close into a reset, and the caller might lose the answer
+            // Unread bytes would turn the close into a reset, which could discard the response.
+            input.AdvanceTo(isHandshake ? read.Buffer.End : read.Buffer.Start);
             return isHandshake;
         }
         catch (Exception gone) when (gone is ConnectionAbortedException or ConnectionResetException or OperationCanceledException)
         {
-            return false; // the next handler meets the same, and knows what to do then
+            return false; // the next handler sees and handles the same failure
         }
     }
 
@@ -67,7 +68,7 @@ internal static class LastWords
             $"HTTP/1.1 {status}\r\nConnection: close\r\n{headers}Content-Type: application/problem+json\r\nContent-Length: {body.Length}\r\n\r\n{body}");
     }
 
-    /// <summary>The empty settings that a server begins with, then the end of the connection (RFC 9113, 6.5 and 6.8).</summary>
+    /// <summary>Builds the server's initial empty SETTINGS frame, followed by GOAWAY (RFC 9113, 6.5 and 6.8).</summary>
     private static byte[] GoAway(string why)
     {
         const int HeaderBytes = 9;

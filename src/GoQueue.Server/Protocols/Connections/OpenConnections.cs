@@ -7,7 +7,9 @@ using Microsoft.AspNetCore.Connections.Features;
 
 namespace GoQueue.Server.Protocols.Connections;
 
-/// <summary>The connections of clients that are open, and how many each address has. Any thread; the lock is short and taken when connections begin and end.</summary>
+/// <summary>
+/// Tracks open client connections and their count per address. Thread-safe; the lock is held briefly when a connection opens or closes.
+/// </summary>
 internal sealed class OpenConnections(HttpOptions http, TimeProvider time)
 {
     private readonly Lock gate = new();
@@ -15,10 +17,10 @@ internal sealed class OpenConnections(HttpOptions http, TimeProvider time)
     private readonly Dictionary<IPAddress, int> byAddress = [];
     private long refused;
 
-    /// <summary>Turned away because their address had too many.</summary>
+    /// <summary>The number of connections rejected by the per-address limit.</summary>
     public long Refused => Volatile.Read(ref refused);
 
-    /// <summary>Null when its address has as many as one may have; <paramref name="why"/> then says so.</summary>
+    /// <summary>Registers a connection. Returns null, with the reason in <paramref name="why"/>, if its address is at the limit.</summary>
     public ClientConnection? TryBegin(ConnectionContext connection, out string why)
     {
         why = string.Empty;
@@ -73,7 +75,7 @@ internal sealed class OpenConnections(HttpOptions http, TimeProvider time)
         }
     }
 
-    /// <summary>How many count for whose quota.</summary>
+    /// <summary>Returns the number of connections per quota subject.</summary>
     public IReadOnlyDictionary<QuotaSubject, int> CountHolders()
     {
         lock (gate)
@@ -82,7 +84,7 @@ internal sealed class OpenConnections(HttpOptions http, TimeProvider time)
         }
     }
 
-    /// <summary>As they are now, the oldest first.</summary>
+    /// <summary>Returns a snapshot of the connections, oldest first.</summary>
     public IReadOnlyList<ClientConnection> List()
     {
         ClientConnection[] now;

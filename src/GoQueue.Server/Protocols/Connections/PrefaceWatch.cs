@@ -5,20 +5,21 @@ using Microsoft.AspNetCore.Connections;
 
 namespace GoQueue.Server.Protocols.Connections;
 
-/// <summary>
-/// Holds a caller to the bytes with which its protocol begins, within the header time-out. Kestrel alone would wait for them as long as for an idle connection.
-/// </summary>
-/// <param name="preface">How every caller of this protocol begins.</param>
-/// <param name="otherwise">For callers that begin otherwise, under the same time-out.</param>
+/// <summary>Requires a client to send its protocol preface within the header timeout. Kestrel alone would apply the idle timeout.</summary>
+/// <param name="preface">The first bytes that the protocol requires.</param>
+/// <param name="otherwise">Handles clients that send other bytes, under the same timeout.</param>
 internal sealed class PrefaceWatch(byte[] preface, HttpOptions http, TimeProvider time, Func<ConnectionContext, ConnectionDelegate, Task> otherwise)
 {
     /// <summary>The HTTP/2 client preface (RFC 9113 section 3.4).</summary>
     public static byte[] Http2 => [.. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8];
 
-    /// <summary>A record with a handshake, of any version of TLS (RFC 8446 section 5.1).</summary>
+    /// <summary>The start of a handshake record in any TLS version (RFC 8446 section 5.1).</summary>
     public static byte[] Tls => [22, 3];
 
-    /// <summary>A connection handler that goes on to the next once there is a preface, or once there cannot be one: that gets its answer, and until the time is over.</summary>
+    /// <summary>
+    /// Connection middleware that calls the next handler once the preface arrives. On a mismatch, it runs the fallback handler within the
+    /// remaining timeout.
+    /// </summary>
     public async Task WatchAsync(ConnectionContext connection, ConnectionDelegate next)
     {
         bool hasBegun;
@@ -32,7 +33,7 @@ internal sealed class PrefaceWatch(byte[] preface, HttpOptions http, TimeProvide
             hasBegun = await ReadsPrefaceAsync(connection.Transport.Input);
             if (!hasBegun)
             {
-                await otherwise(connection, next); // says what is wrong, under the same timer
+                await otherwise(connection, next); // reports the error, under the same timer
             }
         }
 
@@ -42,7 +43,7 @@ internal sealed class PrefaceWatch(byte[] preface, HttpOptions http, TimeProvide
         }
     }
 
-    /// <summary>Looks at the first bytes without taking them. False as soon as they are no preface, or end.</summary>
+    /// <summary>Peeks at the first bytes. Returns false on a mismatch or at the end of input.</summary>
     private async Task<bool> ReadsPrefaceAsync(PipeReader input)
     {
         while (true)
@@ -54,13 +55,13 @@ internal sealed class PrefaceWatch(byte[] preface, HttpOptions http, TimeProvide
             }
             catch (Exception gone) when (gone is ConnectionAbortedException or ConnectionResetException or OperationCanceledException)
             {
-                return false; // reads of the next handler fail the same way, and it knows what to do then
+                return false; // the next handler sees and handles the same failure
             }
 
             bool isBegun = Begins(read.Buffer);
             if (!isBegun || read.IsCompleted || read.IsCanceled || read.Buffer.Length >= preface.Length)
             {
-                input.AdvanceTo(read.Buffer.Start); // nothing examined: the next read answers with the same bytes at once
+                input.AdvanceTo(read.Buffer.Start); // unexamined, so the next read returns these bytes immediately
                 return isBegun && read.Buffer.Length >= preface.Length;
             }
 

@@ -6,16 +6,16 @@ using GoQueue.Server.Security;
 namespace GoQueue.Server.Protocols.Connections;
 
 /// <summary>
-/// Bounds the subscriptions that one client has at one time, so that none takes the threads and buffers of all. A client is who it has shown to be, or else its address. Any thread; the
-/// lock is taken when subscriptions begin and end.
+/// Limits concurrent subscriptions per client, so that one client cannot exhaust threads and buffers. A client is identified by its user,
+/// or else its address. Thread-safe; locks when a subscription starts or ends.
 /// </summary>
 internal sealed class SubscriptionPlaces(GrpcLimits limits)
 {
     private readonly Lock gate = new();
     private readonly Dictionary<string, int> byClient = new(StringComparer.Ordinal);
 
-    /// <summary>Dispose it when the subscription ends.</summary>
-    /// <exception cref="global::Grpc.Core.RpcException">The client has as many as it may have.</exception>
+    /// <summary>Reserves a slot. Dispose the result when the subscription ends.</summary>
+    /// <exception cref="global::Grpc.Core.RpcException">The client has reached its limit.</exception>
     public IDisposable Enter(HttpContext http)
     {
         string client = ClientConnection.UserOf(http) ?? http.Connection.RemoteIpAddress?.ToString() ?? string.Empty;

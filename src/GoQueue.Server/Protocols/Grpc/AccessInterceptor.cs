@@ -8,13 +8,16 @@ using Grpc.Core.Interceptors;
 
 namespace GoQueue.Server.Protocols.Grpc;
 
-/// <summary>Asks the gate for the names in the message of a unary call, and takes out of the answer what the caller may not know of. Not there while authentication and the audit log are off.</summary>
+/// <summary>
+/// Authorizes the names in a unary gRPC request, and removes resources that the caller may not see from the response. Not installed when
+/// authentication and auditing are both off.
+/// </summary>
 internal sealed class AccessInterceptor(AccessGate gate) : Interceptor
 {
     public override async Task<TResponse> UnaryServerHandler<TRequest, TResponse>(TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation)
     {
         HttpContext http = context.GetHttpContext();
-        http.Features.Get<AuditTrail>()?.Take(request.ToString() ?? string.Empty); // a message is written as JSON
+        http.Features.Get<AuditTrail>()?.Take(request.ToString() ?? string.Empty); // protobuf messages print as JSON
         AuditTrail.Attend(http);
         try
         {

@@ -3,7 +3,7 @@ using Trailers = Grpc.Core.Metadata;
 
 namespace GoQueue.Server.Protocols.Grpc;
 
-/// <summary>The answers of one streaming call: any number is written into the response without waiting, then all leave in one flush.</summary>
+/// <summary>Buffers the responses of a streaming call without blocking, and sends them in one flush.</summary>
 /// <remarks>One writer at a time.</remarks>
 internal sealed class AnswerStream<T>(IServerStreamWriter<T> stream, ServerCallContext call, WriteTimeout timeout)
     where T : class
@@ -22,7 +22,7 @@ internal sealed class AnswerStream<T>(IServerStreamWriter<T> stream, ServerCallC
         return call.WriteResponseHeadersAsync(headers);
     }
 
-    /// <summary>The answer is serialized before this returns. When the client is gone the next flush says so.</summary>
+    /// <summary>Serializes a response before returning. A disconnect is reported by the next flush.</summary>
     public void Write(T answer)
     {
         if (lastWrite.IsCompletedSuccessfully)
@@ -31,6 +31,6 @@ internal sealed class AnswerStream<T>(IServerStreamWriter<T> stream, ServerCallC
         }
     }
 
-    /// <exception cref="Exception">The client is gone or does not read, or the answer could not be written.</exception>
+    /// <exception cref="Exception">The client disconnected or stopped reading, or the response could not be written.</exception>
     public ValueTask FlushAsync() => lastWrite.IsCompletedSuccessfully ? timeout.FlushAsync() : new(lastWrite);
 }

@@ -8,11 +8,11 @@ internal static class Answers
 {
     public static T OrRefuse<T>(this Result<T> result) => result.TryGet(out T? value, out Error error) ? value : throw Refusal.Of(error);
 
-    /// <summary>For a request about a partition: a refusal that says that it is not led here also says where it is.</summary>
+    /// <summary>Unwraps the result of a partition request. A not-leader error includes a leader hint.</summary>
     public static T OrRefuse<T>(this Result<T> result, IPartitionRoutes routes, TopicPartition partition) =>
         result.TryGet(out T? value, out Error error) ? value : throw Refusal.Of(error, routes, partition);
 
-    /// <summary>For a request whose only answer is that it is done.</summary>
+    /// <summary>Throws if an operation without a result failed.</summary>
     public static void OrRefuse(this Error error)
     {
         if (error.Code != ErrorCode.None)

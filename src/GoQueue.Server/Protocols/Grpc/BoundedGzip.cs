@@ -4,12 +4,15 @@ using Grpc.Net.Compression;
 
 namespace GoQueue.Server.Protocols.Grpc;
 
-/// <summary>Inflates gzip messages up to the size that plain ones may have. The library's own provider has no bound, so a few bytes could take all memory.</summary>
+/// <summary>
+/// Decompresses gzip messages up to the normal message size limit. The library's provider has no limit, so a tiny message could exhaust
+/// memory.
+/// </summary>
 internal sealed class BoundedGzip(int maxBytes) : ICompressionProvider
 {
     public string EncodingName => "gzip";
 
-    /// <summary>Answers are sent plain, so nothing asks for this.</summary>
+    /// <summary>Unused, because responses are not compressed.</summary>
     public Stream CreateCompressionStream(Stream stream, CompressionLevel? compressionLevel) => new GZipStream(stream, compressionLevel ?? CompressionLevel.Fastest, leaveOpen: true);
 
     public Stream CreateDecompressionStream(Stream stream) => Inflate(stream);

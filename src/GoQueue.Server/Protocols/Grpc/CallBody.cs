@@ -8,10 +8,10 @@ using Microsoft.AspNetCore.Http.Features;
 namespace GoQueue.Server.Protocols.Grpc;
 
 /// <summary>
-/// The request body of one call as the gRPC library reads it. What the library would wait for without end has a limit here: the rest of a message that
-/// has begun, and the message of a call that takes one. Whoever waits is also woken when the call must end for another reason.
+/// Wraps the request body that the gRPC library reads. Adds timeouts for the rest of a partial message and for the request of a
+/// single-message call. Also wakes the reader when the call must end for another reason.
 /// </summary>
-/// <param name="expectsMessage">The call takes one message, so also a wait with nothing begun is limited.</param>
+/// <param name="expectsMessage">The call takes exactly one message, so the timeout also applies before its first byte.</param>
 internal sealed class CallBody(PipeReader input, bool expectsMessage, GrpcLimits limits, CallWatchdog watchdog) : PipeReader, IRequestBodyPipeFeature
 {
     private Watch? watch;
@@ -24,7 +24,7 @@ internal sealed class CallBody(PipeReader input, bool expectsMessage, GrpcLimits
 
     public PipeReader Reader => this;
 
-    /// <summary>Ends reading, now or when it comes to wait, with this exception. From any thread.</summary>
+    /// <summary>Fails the pending or next blocking read with the given exception. Thread-safe.</summary>
     public void End(RpcException reason)
     {
         Interlocked.CompareExchange(ref ending, reason, null);
@@ -34,11 +34,11 @@ internal sealed class CallBody(PipeReader input, bool expectsMessage, GrpcLimits
         }
         catch (Exception ended) when (Transport.IsFailure(ended))
         {
-            // Kestrel has aborted or closed the body already: whoever reads it is awake.
+            // Kestrel has already aborted or closed the body, so the reader is awake.
         }
     }
 
-    /// <summary>After it no time-out will fire, which every end of a call needs: Kestrel uses the same objects for the next call.</summary>
+    /// <summary>Cancels the timeout. Required at the end of every call, because Kestrel reuses its objects for the next call.</summary>
     public void Close() => watch?.Disarm();
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -108,7 +108,7 @@ internal sealed class CallBody(PipeReader input, bool expectsMessage, GrpcLimits
         ReadOnlySequence<byte> rest = unread.Slice(consumed);
         if (rest.Length < unread.Length)
         {
-            watch?.Disarm(); // a message has come whole; the time of the next one begins anew
+            watch?.Disarm(); // a message is complete; the next one gets a new timeout
         }
 
         isInsideMessage = !rest.IsEmpty;

@@ -5,12 +5,12 @@ using Microsoft.Extensions.Primitives;
 
 namespace GoQueue.Server.Protocols.Grpc;
 
-/// <summary>What the headers of a call alone refuse, where the gRPC library would let it pass.</summary>
+/// <summary>Header checks that the gRPC library does not perform.</summary>
 internal static class CallHeaders
 {
     private const int MaxTimeoutDigits = 8;
 
-    /// <summary>Null when the call may run. The texts are plain ASCII and repeat nothing of the caller's.</summary>
+    /// <summary>Returns null if the call may run. Error messages are plain ASCII and never echo client input.</summary>
     public static RpcException? Refuse(IHeaderDictionary headers, GrpcLimits limits)
     {
         if (SizeOf(headers) > limits.MaxMetadataBytes)

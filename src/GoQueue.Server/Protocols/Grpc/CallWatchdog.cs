@@ -3,8 +3,8 @@ using GoQueue.Server.Configuration;
 namespace GoQueue.Server.Protocols.Grpc;
 
 /// <summary>
-/// One timer for all calls that wait for their client. A call that must wait arms a <see cref="Watch"/>, which costs a short lock and nothing on
-/// the heap; a timer of its own for each wait would cost both. Fires up to a quarter of the shortest time-out late.
+/// A shared timer for all calls that wait for their client. Arming a <see cref="Watch"/> takes a short lock and, unlike a timer per wait,
+/// does not allocate. Fires late by at most a quarter of the shortest timeout.
 /// </summary>
 internal sealed class CallWatchdog : IDisposable
 {
@@ -23,7 +23,7 @@ internal sealed class CallWatchdog : IDisposable
         timer = time.CreateTimer(static self => ((CallWatchdog)self!).Fire(), this, period, period);
     }
 
-    /// <summary>Waits under watch now, for tests and metrics.</summary>
+    /// <summary>The number of armed watches, for tests and metrics.</summary>
     public int Count
     {
         get
@@ -41,7 +41,7 @@ internal sealed class CallWatchdog : IDisposable
         }
     }
 
-    /// <summary>Waits that took too long so far, for tests and metrics.</summary>
+    /// <summary>The total number of timeouts, for tests and metrics.</summary>
     public int ExpiredCount { get; private set; }
 
     public void Dispose() => timer.Dispose();
@@ -81,8 +81,8 @@ internal sealed class CallWatchdog : IDisposable
     }
 
     /// <summary>
-    /// Expiry runs under the lock, so that <see cref="Disarm"/> returning means that it is not running and will not run: Kestrel reuses the objects
-    /// of a request for the next one, and a late reset would hit a stranger. It only signals; what it wakes runs in the thread pool.
+    /// Runs expiry callbacks under the lock, so that none runs after <see cref="Disarm"/> returns. Kestrel reuses request objects, and a
+    /// late reset would hit an unrelated call. Callbacks only signal; the woken code runs on the thread pool.
     /// </summary>
     private void Fire()
     {

@@ -2,5 +2,5 @@ using GoQueue.Core;
 
 namespace GoQueue.Server.Protocols.Grpc;
 
-/// <summary>Counts a publish that no partition has seen.</summary>
+/// <summary>Counts a publish that was rejected before it reached a partition.</summary>
 internal delegate void CountRefusal(ErrorCode code);

@@ -5,8 +5,8 @@ using Microsoft.AspNetCore.Http.Features;
 namespace GoQueue.Server.Protocols.Grpc;
 
 /// <summary>
-/// After a deadline the gRPC library sends the end of the call, then resets it with CANCEL because the client may still be sending. Clients that see the
-/// reset first drop the end. NO_ERROR is what RFC 9113 section 8.1 has for this case, and they keep it.
+/// Resets a call with NO_ERROR after its deadline, as RFC 9113 section 8.1 specifies. The gRPC library sends the trailers and then resets
+/// with CANCEL, because the client may still be sending. Clients that see CANCEL first discard the trailers.
 /// </summary>
 internal sealed class DeadlineReset(IFeatureCollection features, IHttpResetFeature stream) : IHttpResetFeature
 {

@@ -1,8 +1,8 @@
 namespace GoQueue.Server.Protocols.Grpc;
 
 /// <summary>
-/// A call that may wait for long. When the node begins to stop it is cancelled and ends with SHUTTING_DOWN, instead of holding the stop up. On a
-/// method of a service, or among the metadata of its endpoint.
+/// Marks a long-running call that is cancelled with SHUTTING_DOWN when shutdown begins, so that it cannot delay the shutdown. Apply it to a
+/// service method or as endpoint metadata.
 /// </summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class EndsWithTheNodeAttribute : Attribute;

@@ -13,8 +13,8 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 namespace GoQueue.Server.Protocols.Grpc;
 
 /// <summary>
-/// What every call of the gRPC listener passes around the gRPC library: checks of the headers, the limits on waiting for the client, the end with the
-/// node, and the reason of failures that the library words itself.
+/// Middleware around the gRPC library. Validates headers, limits waits for the client, ends calls on shutdown, and adds error reasons to
+/// the library's own failures.
 /// </summary>
 internal sealed class GrpcFrontDoor(GrpcLimits limits, NodeServing serving, AccessDoor access, QuotaGate quotas, CallWatchdog watchdog, NodeShortages shortages, CountRefusal count, IHostApplicationLifetime host, ILoggerFactory logging)
 {
@@ -28,7 +28,7 @@ internal sealed class GrpcFrontDoor(GrpcLimits limits, NodeServing serving, Acce
         GrpcMethodMetadata? method = endpoint?.Metadata.GetMetadata<GrpcMethodMetadata>();
         if (endpoint is not null && method is null)
         {
-            await next(http); // routing has found the path and refuses the verb
+            await next(http); // routing matched the path and rejects the HTTP method
             return;
         }
 
@@ -45,7 +45,7 @@ internal sealed class GrpcFrontDoor(GrpcLimits limits, NodeServing serving, Acce
         Refuse(http, refusal);
     }
 
-    /// <summary>Answers a call that nothing has looked at yet.</summary>
+    /// <summary>Rejects a call before it reaches the gRPC library.</summary>
     public static void Refuse(HttpContext http, RpcException refusal)
     {
         http.Response.ContentType = "application/grpc";
@@ -100,7 +100,7 @@ internal sealed class GrpcFrontDoor(GrpcLimits limits, NodeServing serving, Acce
         }
     }
 
-    /// <summary>What the client is told instead of the library's own words; null when the call succeeded or says its reason already.</summary>
+    /// <summary>Returns the error that replaces the library's status, or null if the call succeeded or already has a reason.</summary>
     private RpcException? Reason(ServerCallContext call, bool isEndedWithTheNode)
     {
         switch (call.Status)
@@ -133,7 +133,10 @@ internal sealed class GrpcFrontDoor(GrpcLimits limits, NodeServing serving, Acce
         }
     }
 
-    /// <summary>The library has ended the call and said why. Kestrel may still be sending that, so it must not be touched.</summary>
+    /// <summary>
+    /// Returns whether the library ended the call with DEADLINE_EXCEEDED. Kestrel may still be sending that status, so it must not be
+    /// modified.
+    /// </summary>
     private static bool IsPastDeadline(HttpContext http) => http.Response.Headers.GrpcStatus == DeadlineExceeded || Trailers(http).GrpcStatus == DeadlineExceeded;
 
     private static IHeaderDictionary Trailers(HttpContext http) => http.Features.GetRequiredFeature<IHttpResponseTrailersFeature>().Trailers;
@@ -155,7 +158,9 @@ internal sealed class GrpcFrontDoor(GrpcLimits limits, NodeServing serving, Acce
         return status is "0" or "" ? "ok" : int.TryParse(status, out int code) ? $"refused: {(StatusCode)code}" : "refused";
     }
 
-    /// <summary>The body of a streaming call has no end: the limit is per message, and the time-outs are ours.</summary>
+    /// <summary>
+    /// Disables Kestrel's body limits. A streaming body is unbounded, so this layer enforces per-message limits and its own timeouts.
+    /// </summary>
     private static void LiftBodyLimits(HttpContext http)
     {
         if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } size)

@@ -2,7 +2,10 @@ using Grpc.Core;
 
 namespace GoQueue.Server.Protocols.Grpc;
 
-/// <summary>Methods of <c>goqueue.v1.GoQueue</c> whose messages are read and written by hand, because generated ones would copy and allocate for each.</summary>
+/// <summary>
+/// Defines <c>goqueue.v1.GoQueue</c> methods with hand-written serialization, which avoids the copies and allocations of generated
+/// messages.
+/// </summary>
 internal static class HotMethod
 {
     public static Method<TRequest, TAnswer> Of<TRequest, TAnswer>(

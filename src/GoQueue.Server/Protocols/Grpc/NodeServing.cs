@@ -4,8 +4,8 @@ using static Grpc.Health.V1.HealthCheckResponse.Types;
 namespace GoQueue.Server.Protocols.Grpc;
 
 /// <summary>
-/// Whether the node takes requests. The host reports it: true once the broker has recovered, false when it begins to stop. Health answers
-/// by it, and every other method is refused while it is false.
+/// Tracks whether the node accepts requests. The host sets it after recovery and clears it when shutdown begins. The gRPC health service
+/// reports it, and other methods are rejected while it is false.
 /// </summary>
 internal sealed class NodeServing
 {

@@ -11,19 +11,19 @@ using Trailers = Grpc.Core.Metadata;
 
 namespace GoQueue.Server.Protocols.Grpc;
 
-/// <summary>What a call ends with when the broker refuses it: a gRPC status, and trailers that tell programs the reason.</summary>
+/// <summary>Converts broker errors to a gRPC status with machine-readable trailers.</summary>
 internal static class Refusal
 {
     public const string ReasonTrailer = "goqueue-error";
 
     private const string DetailsTrailer = "grpc-status-details-bin";
 
-    /// <summary>Longer texts are cut: clients limit what they take as trailers, often to 8 KiB, and the text is there twice.</summary>
+    /// <summary>Longer messages are truncated. Clients often limit trailers to 8 KiB, and the message appears twice.</summary>
     private const int MaxDetail = 1000;
 
     public static RpcException Of(ErrorCode code, string detail) => Of(new Error(code, detail));
 
-    /// <summary>A message over the limit of this listener, which is not the limit of a topic.</summary>
+    /// <summary>Creates the error for a message above the listener's size limit, which is separate from the topic's limit.</summary>
     public static RpcException TooLarge(int maxBytes) => Of(
         new Error(ErrorCode.MessageTooLarge,
             $"the message exceeds this server's gRPC limit of {maxBytes} bytes (grpc.max-message-bytes)"), status: StatusCode.ResourceExhausted);
@@ -31,15 +31,15 @@ internal static class Refusal
     public static RpcException NodeStops() => Of(ErrorCode.ShuttingDown,
         "the node is starting or stopping; retry shortly, or use another node");
 
-    /// <summary>A refusal about a partition: one that says that it is not led here says where it is.</summary>
+    /// <summary>Converts a partition error. A not-leader error includes a leader hint.</summary>
     public static RpcException Of(Error error, IPartitionRoutes routes, TopicPartition partition) =>
         Of(error, error.Code is ErrorCode.NotLeader or ErrorCode.FencedLeaderEpoch ? routes.LeaderOf(partition) : null);
 
-    /// <summary>A read that was refused. A reader of another history is told where it parts from the log.</summary>
+    /// <summary>Converts a fetch error. After a log truncation, the error includes the divergence point.</summary>
     public static RpcException Of(FetchResult refused, IPartitionRoutes routes, TopicPartition partition) =>
         refused.Error.Code == ErrorCode.LogTruncated ? Of(refused.Error, diverging: (refused.LastEpoch, refused.NextOffset)) : Of(refused.Error, routes, partition);
 
-    /// <summary>The same refusal in other words.</summary>
+    /// <summary>Returns a copy of the error with a rewritten message.</summary>
     public static RpcException Reworded(RpcException refused, Func<string, string> reword)
     {
         Trailers trailers = [];
@@ -59,8 +59,10 @@ internal static class Refusal
         return new RpcException(new Status(refused.StatusCode, reword(refused.Status.Detail)), trailers);
     }
 
-    /// <param name="status">Where it is not the one that the error code has everywhere else.</param>
-    /// <param name="isRecognised">A repeat of the call does nothing twice. Else one whose outcome is unknown is not said to be retriable.</param>
+    /// <param name="status">Overrides the error code's usual gRPC status.</param>
+    /// <param name="isRecognised">
+    /// Whether the call is idempotent. If not, an error with an unknown outcome is not marked as retriable.
+    /// </param>
     public static RpcException Of(Error error, LeaderHint? leader = null, (LeaderEpoch Epoch, Offset Offset)? diverging = null, StatusCode? status = null, bool isRecognised = true)
     {
         string reason = ErrorCodes.Name(error.Code);

@@ -6,21 +6,22 @@ using GoQueue.Server.Security.Tenants;
 namespace GoQueue.Server.Protocols.Grpc;
 
 /// <summary>
-/// The right of one stream or call to topics. A decision is kept for each topic, and taken again when a rule or key changed, so that a batch costs a comparison. One caller at a time.
+/// Authorizes the topic access of one stream or call. Decisions are cached per topic until an ACL or key changes, so a batch costs one
+/// comparison. Not thread-safe.
 /// </summary>
 internal sealed class StreamAccess(AccessGate gate, HttpContext http, AccessActions action)
 {
     private readonly Caller caller = http.Caller();
-    private (ProducerId Producer, AccessPolicy? Policy) transaction = (ProducerId.None, null); // decided last
+    private (ProducerId Producer, AccessPolicy? Policy) transaction = (ProducerId.None, null); // the last decision
 
-    /// <summary>How the cluster calls the topic that the caller names so.</summary>
+    /// <summary>Converts the caller's topic name to the internal name.</summary>
     public string Enter(string topic) => gate.IsOn ? caller.Names.Enter(topic) : topic;
 
-    /// <summary>A refusal as the caller is to read it.</summary>
+    /// <summary>Converts the names in an error to the caller's names.</summary>
     public Error Leave(Error refusal) => http.Shown(refusal);
 
-    /// <summary>Null when the caller may. Codes: Unauthenticated, PermissionDenied.</summary>
-    /// <param name="decided">The decision about this topic, kept by whoever keeps the topic.</param>
+    /// <summary>Authorizes access to a topic. Returns null if allowed. Codes: Unauthenticated, PermissionDenied.</summary>
+    /// <param name="decided">The cached decision, which the calling code stores with the topic.</param>
     public Error? Refuse(string topic, ref AccessPolicy? decided)
     {
         Error? ended = gate.RefuseCredential(caller);
@@ -45,7 +46,9 @@ internal sealed class StreamAccess(AccessGate gate, HttpContext http, AccessActi
         return null;
     }
 
-    /// <summary>The same for the transaction that a batch says it belongs to. Null when the caller may. Codes: PermissionDenied, MetadataUnavailable.</summary>
+    /// <summary>
+    /// Authorizes the transaction that a batch claims to belong to. Returns null if allowed. Codes: PermissionDenied, MetadataUnavailable.
+    /// </summary>
     /// <param name="producer">None for a batch outside of transactions.</param>
     public Error? RefuseTransaction(ProducerId producer)
     {

@@ -3,11 +3,11 @@ using Microsoft.AspNetCore.Connections;
 namespace GoQueue.Server.Protocols.Grpc;
 
 /// <summary>
-/// How the end of a stream shows in the calls that read and write it: whichever of Kestrel's exceptions is first, synchronously or not, and
-/// often before <c>RequestAborted</c> is cancelled, which happens on another thread a moment later.
+/// Recognizes the exceptions that Kestrel throws when a stream closes. They can be synchronous or asynchronous, and often precede the
+/// cancellation of <c>RequestAborted</c>, which happens on another thread.
 /// </summary>
 internal static class Transport
 {
-    /// <summary>To be asked only of what reading or writing the transport threw: a disk throws the same types.</summary>
+    /// <summary>Use only for exceptions from transport reads and writes, because disk I/O throws the same types.</summary>
     public static bool IsFailure(Exception thrown) => thrown is IOException or OperationCanceledException or ConnectionAbortedException or InvalidOperationException;
 }

@@ -1,8 +1,8 @@
 namespace GoQueue.Server.Protocols.Grpc;
 
 /// <summary>
-/// A wait of one call that may take only so long. Armed and disarmed any number of times by the loop that waits; once fired it stays so, and the call
-/// is over.
+/// A reusable timeout for the waits of one call. The waiting loop arms and disarms it repeatedly. Once it fires, it stays fired and the
+/// call ends.
 /// </summary>
 internal sealed class Watch(CallWatchdog watchdog, Action expired)
 {
@@ -23,7 +23,7 @@ internal sealed class Watch(CallWatchdog watchdog, Action expired)
 
     internal Watch? Previous { get; set; }
 
-    /// <summary>Starts the time unless it runs already.</summary>
+    /// <summary>Starts the timeout unless it is already running.</summary>
     public void Arm(TimeSpan timeout)
     {
         if (!isRunning)
@@ -33,7 +33,7 @@ internal sealed class Watch(CallWatchdog watchdog, Action expired)
         }
     }
 
-    /// <summary>After it the callback is not running and will not run.</summary>
+    /// <summary>Cancels the timeout. When this returns, the callback is not running and will not run.</summary>
     public void Disarm()
     {
         if (isRunning)

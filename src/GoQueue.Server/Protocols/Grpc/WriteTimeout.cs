@@ -6,7 +6,9 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace GoQueue.Server.Protocols.Grpc;
 
-/// <summary>Waits for the client of one call to take what is written, but only so long: then the call is reset, since the client could not be told a status either.</summary>
+/// <summary>
+/// Limits how long a call waits for its client to read. On timeout the call is reset, because the client would not read a status either.
+/// </summary>
 internal sealed class WriteTimeout(HttpContext http, GrpcLimits limits, CallWatchdog watchdog)
 {
     private const int Http2Cancel = 8; // the HTTP/2 error code CANCEL
@@ -14,7 +16,7 @@ internal sealed class WriteTimeout(HttpContext http, GrpcLimits limits, CallWatc
     private Watch? watch;
 
     /// <summary>Sends what was written.</summary>
-    /// <exception cref="RpcException">The client is gone, or took nothing for that long.</exception>
+    /// <exception cref="RpcException">The client disconnected or read nothing within the timeout.</exception>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     public async ValueTask FlushAsync()
     {
@@ -31,7 +33,7 @@ internal sealed class WriteTimeout(HttpContext http, GrpcLimits limits, CallWatc
     }
 
     /// <summary>Ends the response.</summary>
-    /// <exception cref="RpcException">As above.</exception>
+    /// <exception cref="RpcException">The client disconnected or read nothing within the timeout.</exception>
     public async Task CompleteAsync()
     {
         try

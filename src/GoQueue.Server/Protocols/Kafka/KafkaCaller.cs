@@ -17,12 +17,12 @@ using Microsoft.AspNetCore.Http.Features;
 namespace GoQueue.Server.Protocols.Kafka;
 
 /// <summary>
-/// A Kafka client as a caller like any other: it stands behind a request of the same shape as those of the other listeners, so that keys, rules and the audit log are the same. One user at a
-/// time.
+/// Adapts a Kafka client to a synthetic HTTP context, so that it shares API keys, ACLs and auditing with the other listeners. Not
+/// thread-safe.
 /// </summary>
 internal sealed class KafkaCaller : IKafkaClient
 {
-    /// <summary>Decisions kept, so that a request costs a look-up.</summary>
+    /// <summary>The capacity of the authorization cache, which reduces a check to one lookup.</summary>
     private const int MaxAllowed = 10_000;
 
     private const int TcpLevel = 6;
@@ -40,7 +40,7 @@ internal sealed class KafkaCaller : IKafkaClient
     private bool isKnown;
     private Caller? principal; // of the first SASL authentication
     private string? clientId;
-    private ScramLogin? scram; // between its two messages
+    private ScramLogin? scram; // set while a SCRAM exchange is in progress
 
     public KafkaCaller(
         ConnectionContext connection, AccessGate gate, AccessDoor access, CallerAuthentication authentication, CredentialCheck credentials,
@@ -83,7 +83,7 @@ internal sealed class KafkaCaller : IKafkaClient
     {
         if (!OperatingSystem.IsLinux() || connection.Features.Get<IConnectionSocketFeature>()?.Socket is not { } socket)
         {
-            return; // other systems have no such option, and wait for less
+            return; // other systems lack TCP_QUICKACK and have shorter delays
         }
 
         try
@@ -92,13 +92,13 @@ internal sealed class KafkaCaller : IKafkaClient
         }
         catch (Exception gone) when (gone is SocketException or ObjectDisposedException)
         {
-            // whoever reads from it hears of that
+            // The reader reports the closed socket.
         }
     }
 
     private ClientConnection? Open { get; }
 
-    /// <summary>A certificate that the listener has checked is a login.</summary>
+    /// <summary>Authenticates the client by the certificate that the listener verified.</summary>
     public async ValueTask KnowByCertificateAsync()
     {
         if (gate.IsOn && connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate is not null)
@@ -111,7 +111,7 @@ internal sealed class KafkaCaller : IKafkaClient
     {
         if (!gate.IsOn)
         {
-            return null; // everybody may do everything, whatever they say
+            return null; // authentication is off, so any credential is accepted
         }
 
         string pair = $"{user.Replace(":", string.Empty, StringComparison.Ordinal)}:{password}";
@@ -180,7 +180,7 @@ internal sealed class KafkaCaller : IKafkaClient
             return null;
         }
 
-        Error? refusal = gate.Refuse(http, action, kind, name); // refusals are counted each time
+        Error? refusal = gate.Refuse(http, action, kind, name); // denials are not cached, so each is counted
         if (refusal is null && allowed.Count < MaxAllowed)
         {
             allowed.Add((action, kind, name));

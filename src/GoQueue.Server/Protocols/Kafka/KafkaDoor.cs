@@ -13,7 +13,9 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace GoQueue.Server.Protocols.Kafka;
 
-/// <summary>Hands connections of the Kafka listener to the project that speaks its protocol, with the broker's operations and the checks that the other listeners have.</summary>
+/// <summary>
+/// Passes Kafka connections to the protocol implementation, with the broker's operations and the same access checks as the other listeners.
+/// </summary>
 internal sealed class KafkaDoor(
     KafkaPorts ports, AccessGate gate, AccessDoor access, CallerAuthentication authentication, CredentialCheck credentials,
     QuotaGate quotas, ServerOptions options, IMeterFactory meters, TimeProvider time, ILoggerFactory logging)
@@ -39,7 +41,7 @@ internal sealed class KafkaDoor(
 
         if (!ports.IsServing)
         {
-            return; // it comes again, or goes to another node
+            return; // the client retries or uses another node
         }
 
         KafkaCaller caller = new(connection, gate, access, authentication, credentials, quotas);
@@ -50,7 +52,7 @@ internal sealed class KafkaDoor(
             return;
         }
 
-        // Answers go to the socket as they are. Kestrel's pipe would copy all records, and hand each piece to another thread.
+        // Write responses directly to the socket. Kestrel's pipe would copy all records and switch threads for each chunk.
         PipeWriter direct = PipeWriter.Create(socket, new StreamPipeWriterOptions(minimumBufferSize: 64 << 10));
         try
         {
@@ -58,11 +60,11 @@ internal sealed class KafkaDoor(
         }
         finally
         {
-            await direct.CompleteAsync(new ConnectionAbortedException()); // what is left of an answer is not sent
+            await direct.CompleteAsync(new ConnectionAbortedException()); // discards any unsent response data
         }
     }
 
-    /// <summary>Null when the connection has ended.</summary>
+    /// <summary>Returns a stream over the socket, or null if the connection is closed.</summary>
     private static NetworkStream? StreamOf(ConnectionContext connection)
     {
         try

@@ -13,7 +13,7 @@ using Endpoint = GoQueue.Metadata.Brokers.Endpoint;
 
 namespace GoQueue.Server.Protocols.Kafka;
 
-/// <summary>The broker as the Kafka listener sees it.</summary>
+/// <summary>Adapts the broker for the Kafka listener.</summary>
 internal sealed class KafkaPorts(BrokerPorts broker, NodeState node, ServerOptions options) : IKafkaBroker
 {
     public NodeId Self => broker.Self;
@@ -38,7 +38,7 @@ internal sealed class KafkaPorts(BrokerPorts broker, NodeState node, ServerOptio
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            // What the partitions take is known all the same.
+            // The partition sizes are still available.
         }
 
         return new NodeStorage(Path.GetFullPath(options.DataDirectory), size, free, broker.IfOpen?.Held() ?? []);

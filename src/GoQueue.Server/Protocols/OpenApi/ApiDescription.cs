@@ -12,7 +12,7 @@ internal static class ApiDescription
 {
     public static void Configure(OpenApiOptions options)
     {
-        // gRPC and the page itself are endpoints too, and not part of this description. HEAD goes without saying.
+        // Exclude gRPC, the documentation page and the implicit HEAD routes.
         options.ShouldInclude = static description => description.HttpMethod != HttpMethods.Head && description.ActionDescriptor.EndpointMetadata.OfType<EndpointDoc>().Any();
         options.AddDocumentTransformer(static (document, _, _) =>
         {
@@ -119,7 +119,7 @@ internal static class ApiDescription
     private static JsonValue Value(string type, string example) =>
         type == "integer" ? JsonValue.Create(int.Parse(example)) : JsonValue.Create(example);
 
-    /// <summary>Shapes stand once in the document, under their name, and are referred to.</summary>
+    /// <summary>Adds a type's schema to the components once and returns a reference to it.</summary>
     private static async Task<IOpenApiSchema> SchemaAsync(Type type, OpenApiOperationTransformerContext context, CancellationToken cancellationToken)
     {
         OpenApiDocument document = context.Document!;

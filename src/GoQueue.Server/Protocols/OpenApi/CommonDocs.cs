@@ -5,7 +5,7 @@ namespace GoQueue.Server.Protocols.OpenApi;
 /// <summary>Parts of OpenAPI descriptions that several features use.</summary>
 internal static class CommonDocs
 {
-    /// <summary>Of lists of topics and groups.</summary>
+    /// <summary>The filter and pagination parameters of topic and group listings.</summary>
     public static readonly Parameter[] Pages =
     [
         new("prefix", "string", "Only names with this prefix.", "orders"),

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace GoQueue.Server.Protocols.OpenApi;
 
-/// <summary><c>/openapi/v1.json</c>, and <c>/docs</c>: a page of our own that shows it and lets one try a call.</summary>
+/// <summary>Serves <c>/openapi/v1.json</c> and <c>/docs</c>, a built-in interactive API explorer.</summary>
 internal static class DocumentationRoutes
 {
     public static IServiceCollection AddDocumentation(this IServiceCollection services)
@@ -30,7 +30,7 @@ internal static class DocumentationRoutes
         }).AllowAnonymous();
     }
 
-    /// <summary>Only this very script and this very style run, and only this node is talked to.</summary>
+    /// <summary>Builds a policy that allows only the page's own script and style, and connections to this node.</summary>
     private static string ContentSecurityPolicy(string page) =>
         $"default-src 'none'; script-src {HashOf(page, "script")}; style-src {HashOf(page, "style")}; connect-src 'self'; " +
         "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";

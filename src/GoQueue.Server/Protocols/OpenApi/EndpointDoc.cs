@@ -4,7 +4,7 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Protocols.OpenApi;
 
-/// <summary>What the API description says of an endpoint beyond its route.</summary>
+/// <summary>The OpenAPI metadata of an endpoint.</summary>
 internal sealed record EndpointDoc(string Summary, string Description, string Tag, IReadOnlyList<Returns> Returns)
 {
     private const string PlanExample = """{"id":"5f0c6e0a6a1b4d0f","changes":[{"what":"node n3","from":"online","to":"draining"}]}""";
@@ -13,7 +13,7 @@ internal sealed record EndpointDoc(string Summary, string Description, string Ta
 
     public Takes? Body { get; init; }
 
-    /// <summary>The same of a call that can be shown before it is done (<see cref="PlannedCall"/>).</summary>
+    /// <summary>Adds the dry-run parameters and responses (<see cref="PlannedCall"/>).</summary>
     public EndpointDoc WithPlan() => this with
     {
         Parameters =
@@ -34,14 +34,14 @@ internal sealed record EndpointDoc(string Summary, string Description, string Ta
 }
 
 /// <summary>A request body.</summary>
-/// <param name="Example">JSON.</param>
+/// <param name="Example">An example in JSON.</param>
 internal sealed record Takes(Type Type, string Example);
 
-/// <summary>One answer. Without a type it has no body.</summary>
-/// <param name="Example">JSON.</param>
+/// <summary>A documented response. A null type means no body.</summary>
+/// <param name="Example">An example in JSON.</param>
 internal sealed record Returns(int Status, Type? Body, string? Example = null);
 
-/// <summary>A parameter of the query or a header; those of the path come from the route.</summary>
+/// <summary>A query or header parameter. Path parameters are derived from the route.</summary>
 internal sealed record Parameter(string Name, string Type, string Description, string Example, bool IsHeader = false);
 
 internal static class EndpointDocExtensions
@@ -49,8 +49,11 @@ internal static class EndpointDocExtensions
     private static readonly MethodInfo Undescribed =
         typeof(EndpointDocExtensions).GetMethod(nameof(Handle), BindingFlags.NonPublic | BindingFlags.Static) ?? throw new InvalidOperationException();
 
-    /// <summary>The framework describes endpoints by their method; ours take the plain context, so any method of that shape will do.</summary>
-    public static IEndpointConventionBuilder Documented(this IEndpointConventionBuilder endpoint, EndpointDoc doc) => endpoint.WithMetadata(doc, Undescribed, new TagsAttribute(doc.Tag)); // else it would be tagged with the name of this class
+    /// <summary>
+    /// Attaches OpenAPI metadata. The framework requires a handler method; all handlers take only the context, so a placeholder suffices.
+    /// </summary>
+    // The default tag would be the name of this class.
+    public static IEndpointConventionBuilder Documented(this IEndpointConventionBuilder endpoint, EndpointDoc doc) => endpoint.WithMetadata(doc, Undescribed, new TagsAttribute(doc.Tag));
 
     private static void Handle(HttpContext context) => _ = context;
 }

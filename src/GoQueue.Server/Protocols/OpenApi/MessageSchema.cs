@@ -5,10 +5,10 @@ using Microsoft.OpenApi;
 
 namespace GoQueue.Server.Protocols.OpenApi;
 
-/// <summary>The shape of a message of the protocol as <see cref="MessageJson"/> writes it, for the API description.</summary>
+/// <summary>Builds the OpenAPI schema of a protobuf message as <see cref="MessageJson"/> serializes it.</summary>
 internal static class MessageSchema
 {
-    /// <summary>Puts the message and those inside it into the document, each once under its name, and refers to it.</summary>
+    /// <summary>Adds the message and its nested types to the components once, and returns a reference.</summary>
     public static IOpenApiSchema Of(MessageDescriptor message, OpenApiDocument document)
     {
         if (document.Components?.Schemas?.ContainsKey(message.Name) != true)

@@ -3,7 +3,10 @@ using GoQueue.Server.Configuration;
 
 namespace GoQueue.Server.Protocols.Rest;
 
-/// <summary>Bounds the memory of all request bodies held at one time, so that many large requests are refused and not fatal. It is part of the node's.</summary>
+/// <summary>
+/// Limits the total memory of buffered request bodies, so that excess requests are rejected instead of crashing the node. Counts against
+/// the node's memory budget.
+/// </summary>
 internal sealed class BodyMemory(HttpOptions http, MemoryBudget node)
 {
     private long held;

@@ -1,6 +1,6 @@
 namespace GoQueue.Server.Protocols.Rest;
 
-/// <summary>HEAD wherever there is GET (RFC 9110 section 9.1): probes and caches ask so. The web server leaves the body out.</summary>
+/// <summary>Adds HEAD to every GET route (RFC 9110 section 9.1), for probes and caches. The web server omits the body.</summary>
 internal static class HeadRequests
 {
     public static void AnswerHead(this IEndpointConventionBuilder endpoints) => endpoints.Finally(static endpoint =>

@@ -8,8 +8,8 @@ using GoQueue.Server.Security;
 namespace GoQueue.Server.Protocols.Rest;
 
 /// <summary>
-/// What every request of the HTTP listener passes: it is counted and timed, refused while the node cannot serve it, and whatever goes wrong on
-/// the way becomes one problem answer.
+/// The outer middleware of the HTTP listener. Records request metrics, rejects requests while the node is not serving, and converts
+/// failures into problem responses.
 /// </summary>
 internal sealed class HttpFrontDoor(NodeState node, ServerOptions options, HttpMetrics metrics, NodeShortages shortages, TimeProvider time, ILoggerFactory logging)
 {
@@ -25,7 +25,7 @@ internal sealed class HttpFrontDoor(NodeState node, ServerOptions options, HttpM
         connection?.RequestBegan(context);
         if (ActivityContext.TryParse(context.Request.Headers.TraceParent, null, out ActivityContext caller))
         {
-            context.TraceIdentifier = caller.TraceId.ToHexString(); // in answers and in the log: who called can find both
+            context.TraceIdentifier = caller.TraceId.ToHexString(); // lets the caller correlate responses and logs
         }
 
         try
@@ -68,7 +68,7 @@ internal sealed class HttpFrontDoor(NodeState node, ServerOptions options, HttpM
         }
         catch (Exception gone) when (gone is OperationCanceledException || (context.RequestAborted.IsCancellationRequested && gone is IOException or ObjectDisposedException))
         {
-            // Nobody is there to be told; the status is for the metrics.
+            // The client has disconnected; the status is only for metrics.
             if (!context.Response.HasStarted)
             {
                 context.Response.StatusCode = StatusCodes.Status499ClientClosedRequest;

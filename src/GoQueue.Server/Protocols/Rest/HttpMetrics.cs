@@ -4,7 +4,7 @@ using GoQueue.Server.Protocols.Connections;
 
 namespace GoQueue.Server.Protocols.Rest;
 
-/// <summary>What the HTTP listener did, by route template: paths and names never become labels.</summary>
+/// <summary>HTTP request metrics, labelled by route template. Raw paths and resource names never become labels.</summary>
 internal sealed class HttpMetrics
 {
     private static readonly string[] Statuses = [.. Enumerable.Range(0, 600).Select(static status => status.ToString())];
@@ -54,7 +54,7 @@ internal sealed class HttpMetrics
         _ => "metrics",
     };
 
-    /// <summary>A caller may send any word as a method; labels are a closed set.</summary>
+    /// <summary>Maps a method to a fixed set of labels, because clients can send arbitrary methods.</summary>
     private static string MethodLabel(string method) => method switch
     {
         "GET" => "GET",

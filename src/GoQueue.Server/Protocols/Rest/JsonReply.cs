@@ -7,16 +7,16 @@ using GoQueue.Server.Security;
 
 namespace GoQueue.Server.Protocols.Rest;
 
-/// <summary>Writes small JSON answers straight into the response, with their length announced. Writers are kept per thread.</summary>
+/// <summary>Writes small JSON responses directly, with a Content-Length. Writers are cached per thread.</summary>
 internal static class JsonReply
 {
-    /// <summary>Only what JSON demands is escaped: answers are never put into HTML.</summary>
+    /// <summary>Uses minimal escaping, because responses are never embedded in HTML.</summary>
     public static readonly JsonWriterOptions WriterOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true };
 
     [ThreadStatic]
     private static Utf8JsonWriter? kept;
 
-    /// <summary>Answers with what <paramref name="write"/> writes. It must not await.</summary>
+    /// <summary>Responds with the output of <paramref name="write"/>, which must be synchronous.</summary>
     public static Task SendAsync<TState>(HttpContext context, int status, in TState state, JsonReplyBody<TState> write)
     {
         HttpResponse response = context.Response;
@@ -33,7 +33,7 @@ internal static class JsonReply
         return Flush(response, context.RequestAborted);
     }
 
-    /// <summary>Answers with a message of the protocol in JSON, or with the problem.</summary>
+    /// <summary>Responds with a protobuf message as JSON, or with a problem document.</summary>
     public static Task AnswerAsync<T>(HttpContext context, Result<T> result, Func<T, IMessage> toMessage, int status = StatusCodes.Status200OK)
     {
         if (!result.TryGet(out T? answer, out Error error))

@@ -2,7 +2,7 @@ using GoQueue.Server.Configuration;
 
 namespace GoQueue.Server.Protocols.Rest;
 
-/// <summary>Bounds the requests that wait for messages. One more than allowed is answered without waiting, which is always correct.</summary>
+/// <summary>Limits concurrent long polls. Requests beyond the limit respond without waiting, which is always valid.</summary>
 internal sealed class LongPolls(ServerOptions options)
 {
     private int waiting;

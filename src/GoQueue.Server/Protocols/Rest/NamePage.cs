@@ -5,9 +5,10 @@ using GoQueue.Server.Security.Tenants;
 namespace GoQueue.Server.Protocols.Rest;
 
 /// <summary>
-/// Which topics or groups a list shows: those that fit, a page at a time. The token is the last name of the page before, so that what comes and goes in between neither hides nor repeats others.
+/// The filter and page of a topic or group listing. The token is the previous page's last name, so concurrent changes do not cause skipped
+/// or duplicate entries.
 /// </summary>
-/// <param name="Size">Null for all at once.</param>
+/// <param name="Size">The page size; null disables pagination.</param>
 internal sealed record NamePage(string Prefix, string Search, int? Size, string After)
 {
     public const int MaxSize = 1000;
@@ -20,18 +21,18 @@ internal sealed record NamePage(string Prefix, string Search, int? Size, string 
         query.Has("pageSize") ? query.Number("pageSize", MaxSize, 1, MaxSize) : usualSize,
         query.Text("pageToken") ?? string.Empty);
 
-    /// <summary>The same of a message of the protocol. Code: InvalidArgument.</summary>
+    /// <summary>Builds a page from the fields of a gRPC request. Code: InvalidArgument.</summary>
     public static Result<NamePage> Of(string search, int? size, string after) =>
         size is < 1 or > MaxSize ? new Error(ErrorCode.InvalidArgument,
             $"the page size must be 1 to {MaxSize}, not {size}") : new NamePage(string.Empty, search, size, after);
 
-    /// <summary>Whether a list that is not in order of names can go on from the token.</summary>
+    /// <summary>Whether the token is valid for a listing that is not sorted by name.</summary>
     public bool GoesOnByRank => After.Length == 0 || Place.TryRead(After, out _);
 
     public bool Fits(string name) => name.StartsWith(Prefix, StringComparison.Ordinal) && name.Contains(Search, StringComparison.OrdinalIgnoreCase);
 
     /// <param name="all">In ordinal order of their names.</param>
-    /// <param name="rankOf">The highest stands first, and of the same rank the first name. Null: in order of names alone.</param>
+    /// <param name="rankOf">The sort key, descending, with ties ordered by name. Null sorts by name only.</param>
     public NamePageContent<T> Of<T>(HttpContext context, IEnumerable<T> all, Func<T, string> nameOf, Func<T, long>? rankOf = null)
     {
         Place after = rankOf is not null && Place.TryRead(After, out Place last) ? last : new Place(rankOf is null ? 0 : long.MaxValue, After);
@@ -76,5 +77,5 @@ internal sealed record NamePage(string Prefix, string Search, int? Size, string 
 }
 
 /// <param name="Next">The token of the next page; null when this is the last one.</param>
-/// <param name="Total">How many fit, on all pages.</param>
+/// <param name="Total">The number of matches across all pages.</param>
 internal sealed record NamePageContent<T>(IReadOnlyList<T> Page, string? Next, int Total);

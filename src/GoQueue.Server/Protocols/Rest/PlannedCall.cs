@@ -4,16 +4,19 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Protocols.Rest;
 
-/// <summary>Calls for acts that can be shown before they are done: <c>?dryRun=true</c> answers the plan, <c>?plan=</c> with its id does exactly that, or nothing (412).</summary>
+/// <summary>
+/// Dry-run support for REST. <c>?dryRun=true</c> returns a plan; <c>?plan=</c> with its ID applies exactly that plan, or fails with 412
+/// without changes.
+/// </summary>
 internal static class PlannedCall
 {
     public const string DryRun = "dryRun";
     private const string Plan = "plan";
 
-    /// <summary>For those who know all parameters of their call.</summary>
+    /// <summary>The parameter names, for endpoints that reject unknown parameters.</summary>
     public static readonly string[] Parameters = [DryRun, Plan];
 
-    /// <summary>Puts what the address says into the request. Null when that is fine. Code: InvalidArgument.</summary>
+    /// <summary>Copies the dry-run query parameters into the request. Returns null on success. Code: InvalidArgument.</summary>
     public static Error? Read(HttpContext context, V1.IPlannedRequest request)
     {
         if (FindMisspelled(context) is { } misspelled)
@@ -21,7 +24,8 @@ internal static class PlannedCall
             return misspelled;
         }
 
-        QueryReader query = new(context.Request.Query, [.. Parameters, .. context.Request.Query.Keys]); // the others are for the call
+        // The endpoint validates the other parameters.
+        QueryReader query = new(context.Request.Query, [.. Parameters, .. context.Request.Query.Keys]);
         AuditTrail.Attend(context);
         request.DryRun |= query.Flag(DryRun);
         request.Plan = query.Text(Plan) ?? request.Plan;
@@ -34,7 +38,9 @@ internal static class PlannedCall
             "dryRun and plan are mutually exclusive: dryRun creates a plan, and plan executes it") : null);
     }
 
-    /// <summary>Who asks what a call would do must not have it done because the call has no such answer. Null for all others.</summary>
+    /// <summary>
+    /// Rejects dry-run parameters on an endpoint that would ignore them and execute the operation. Otherwise returns null.
+    /// </summary>
     public static Error? FindIgnored(HttpContext context)
     {
         if (!context.Request.QueryString.HasValue || HttpMethods.IsGet(context.Request.Method) || context.GetEndpoint()?.Metadata.GetMetadata<PlanSupport>() is not { } support)
@@ -47,7 +53,9 @@ internal static class PlannedCall
             $"this call does not accept {ignored} as a query parameter; nothing was changed");
     }
 
-    /// <summary>A parameter that nobody knows is ignored by some calls. Nobody who wrote dry-run wants the act itself.</summary>
+    /// <summary>
+    /// Rejects misspellings such as <c>dry-run</c>. Some endpoints ignore unknown parameters and would execute the operation.
+    /// </summary>
     public static Error? FindMisspelled(HttpContext context) =>
         context.Request.Query.Keys.FirstOrDefault(static key => key != DryRun && key.Replace("-", string.Empty, StringComparison.Ordinal).Replace("_", string.Empty, StringComparison.Ordinal).Equals(DryRun, StringComparison.OrdinalIgnoreCase)) is { } key
             ? new Error(ErrorCode.InvalidArgument, $"unknown parameter '{key}'; did you mean {DryRun}? Nothing was changed") : null;

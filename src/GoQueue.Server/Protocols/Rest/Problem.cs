@@ -6,10 +6,7 @@ using GoQueue.Server.Security.Tenants;
 
 namespace GoQueue.Server.Protocols.Rest;
 
-/// <summary>
-/// The one place where HTTP callers are told of a failure: <c>application/problem+json</c> with the stable <c>code</c> and whether repeating the
-/// same request can help.
-/// </summary>
+/// <summary>Writes all HTTP errors as <c>application/problem+json</c>, with a stable <c>code</c> and a retriable flag.</summary>
 internal static class Problem
 {
     private const int MaxInstanceLength = 256;
@@ -17,15 +14,17 @@ internal static class Problem
 
     public static Task WriteAsync(HttpContext context, ErrorCode code, string detail) => WriteAsync(context, new Error(code, detail));
 
-    /// <param name="status">Where HTTP knows better than the table, as for a wrong method or media type.</param>
-    /// <param name="extra">More members for this problem.</param>
-    /// <param name="isRecognised">A repeat of the request does nothing twice. Else one whose outcome is unknown is not said to be retriable.</param>
+    /// <param name="status">Overrides the code's usual status, for example for a wrong method or media type.</param>
+    /// <param name="extra">Writes additional JSON members.</param>
+    /// <param name="isRecognised">
+    /// Whether the request is idempotent. If not, an error with an unknown outcome is not marked as retriable.
+    /// </param>
     public static async Task WriteAsync(HttpContext context, Error error, int? status = null, Action<Utf8JsonWriter>? extra = null, bool isRecognised = true)
     {
         HttpResponse response = context.Response;
         if (response.HasStarted)
         {
-            // Half an answer must not look like a whole one.
+            // Abort, so that a partial response does not look complete.
             context.Abort();
             return;
         }
@@ -65,11 +64,11 @@ internal static class Problem
         await response.BodyWriter.FlushAsync(context.RequestAborted);
     }
 
-    /// <summary>The problem of a publish: whether the message may be stored all the same.</summary>
+    /// <summary>Writes a publish error, including whether the message may have been stored anyway.</summary>
     public static Task WritePublishAsync(HttpContext context, Error error, bool isRecognised) =>
         WriteAsync(context, error, extra: json => json.WriteBoolean("mayBeStored"u8, ErrorCodes.IsOutcomeUnknown(error.Code)), isRecognised: isRecognised);
 
-    /// <summary>The member <c>error</c> of one result among many.</summary>
+    /// <summary>Writes the <c>error</c> member of one item in a multi-result response.</summary>
     public static void WriteShort(Utf8JsonWriter json, Error error, bool isRecognised = true)
     {
         json.WriteStartObject("error"u8);

@@ -5,7 +5,7 @@ using GoQueue.Server.Configuration;
 
 namespace GoQueue.Server.Protocols.Rest;
 
-/// <summary>Reads query parameters strictly: unknown and repeated ones are refused, values are checked. The first mistake is kept.</summary>
+/// <summary>Parses query parameters strictly, rejecting unknown, repeated and invalid ones. Keeps the first error.</summary>
 internal sealed class QueryReader
 {
     private readonly IQueryCollection query;
@@ -15,7 +15,7 @@ internal sealed class QueryReader
         this.query = query;
         foreach ((string name, Microsoft.Extensions.Primitives.StringValues values) in query)
         {
-            // The collection ignores case; the interface does not, so that there is one way to write a name.
+            // The collection ignores case, but the API is case-sensitive so that each name has one spelling.
             if (!known.Contains(name, StringComparer.Ordinal))
             {
                 string hint = NearestName.Of(name, known) is { } nearest ? $"; did you mean {nearest}?" : $"; the valid parameters are {string.Join(", ", known)}";
@@ -32,7 +32,7 @@ internal sealed class QueryReader
 
     public bool Has(string name) => query.ContainsKey(name);
 
-    /// <summary>Null when it is not there.</summary>
+    /// <summary>Returns a parameter's value, or null if absent.</summary>
     public string? Text(string name) => query.TryGetValue(name, out Microsoft.Extensions.Primitives.StringValues values) ? values.ToString() : null;
 
     /// <summary>Returns a case-insensitive value in lower case, or null if the parameter is absent.</summary>
@@ -54,7 +54,7 @@ internal sealed class QueryReader
         return fallback;
     }
 
-    /// <summary>0 or more.</summary>
+    /// <summary>Parses a non-negative integer.</summary>
     public long Whole(string name, long fallback)
     {
         if (Text(name) is not { } text)
@@ -71,7 +71,7 @@ internal sealed class QueryReader
         return fallback;
     }
 
-    /// <summary>False when it is not there.</summary>
+    /// <summary>Parses a boolean; false if absent.</summary>
     public bool Flag(string name)
     {
         string? text = Keyword(name);

@@ -26,7 +26,7 @@ internal sealed class RequestBody : IDisposable
 
     public ReadOnlySpan<byte> Span => bytes.AsSpan(0, length);
 
-    /// <summary>Checks the media type and the announced length before a byte is read. Null: the problem is answered already.</summary>
+    /// <summary>Reads a JSON body after checking its media type and Content-Length. Returns null if an error response was sent.</summary>
     public static async ValueTask<RequestBody?> ReadJsonAsync(HttpContext context, HttpOptions limits, BodyMemory memory)
     {
         HttpRequest request = context.Request;
@@ -58,7 +58,7 @@ internal sealed class RequestBody : IDisposable
         return null;
     }
 
-    /// <summary>Whatever the media type is. Codes: MessageTooLarge, Overloaded, MalformedRequest.</summary>
+    /// <summary>Reads a body of any media type. Codes: MessageTooLarge, Overloaded, MalformedRequest.</summary>
     public static async ValueTask<Result<RequestBody>> ReadAsync(HttpContext context, HttpOptions limits, BodyMemory memory)
     {
         HttpRequest request = context.Request;
@@ -114,7 +114,7 @@ internal sealed class RequestBody : IDisposable
             ReadResult read = await reader.ReadAsync(cancellationToken);
             Error? refusal = Take(read.Buffer, limits);
 
-            // Also when it is refused: the server drops the rest of the body, and cannot while a read is open.
+            // Advance even on error: the server cannot drain the rest of the body while a read is outstanding.
             reader.AdvanceTo(read.Buffer.End);
             if (refusal is not null)
             {

@@ -19,7 +19,7 @@ using GoQueue.Server.Security.Tenants;
 
 namespace GoQueue.Server.Protocols.Rest;
 
-/// <summary>What every REST endpoint stands on.</summary>
+/// <summary>The services and request helpers that all REST endpoints share.</summary>
 internal sealed class RestContext(
     ServerOptions options,
     ITopicRequests topics,
@@ -35,7 +35,7 @@ internal sealed class RestContext(
 
     public ITopicRequests Topics { get; } = topics;
 
-    /// <summary>Every partition, wherever it is led: what is led elsewhere is passed on.</summary>
+    /// <summary>Operations on any partition, forwarded to the leader if necessary.</summary>
     public IPartitionRoutes Partitions { get; } = partitions;
 
     public NodeState Node { get; } = node;
@@ -48,7 +48,9 @@ internal sealed class RestContext(
 
     public UnixMillis Now => UnixMillis.From(Time);
 
-    /// <summary>Takes over one reference of the batch. Its messages go where their keys are, also when that has changed a moment ago.</summary>
+    /// <summary>
+    /// Publishes a batch and takes ownership of one reference. Reroutes messages whose keys have just moved to a new partition.
+    /// </summary>
     public async ValueTask<PublishReceipt> PublishAsync(PublishRequest request)
     {
         using SharedBuffer batch = request.Batch;
@@ -74,7 +76,7 @@ internal sealed class RestContext(
     public static bool Publishes(HttpContext context) =>
         context.GetEndpoint()?.Metadata.GetOrderedMetadata<NeedsAttribute>().Any(static need => need is { Action: AccessActions.Publish, Resource: ResourceKind.Topic }) == true;
 
-    /// <summary>Null: the problem is answered already. What is to be published waits as quotas say.</summary>
+    /// <summary>Reads a JSON body and applies quota delays to publishes. Returns null if an error response was sent.</summary>
     public async ValueTask<RequestBody?> ReadJsonAsync(HttpContext context)
     {
         if (await RequestBody.ReadJsonAsync(context, Limits, bodyMemory) is not { } body)
@@ -95,7 +97,9 @@ internal sealed class RestContext(
         return null;
     }
 
-    /// <summary>A body that is a message of the protocol in JSON. Null: the problem is answered already. An empty body stands for one without fields.</summary>
+    /// <summary>
+    /// Reads a protobuf message from a JSON body; an empty body is an empty message. Returns null if an error response was sent.
+    /// </summary>
     public async Task<T?> ReadMessageAsync<T>(HttpContext context)
         where T : class, IMessage<T>, new()
     {
@@ -118,14 +122,14 @@ internal sealed class RestContext(
         }
         catch (Exception malformed) when (malformed is JsonException or InvalidOperationException)
         {
-            // InvalidOperationException: half of a surrogate pair, which is no text.
+            // A lone surrogate causes InvalidOperationException.
             await Problem.WriteAsync(context, ErrorCode.MalformedRequest, malformed.Message);
         }
 
         return null;
     }
 
-    /// <summary>Null: the problem is answered already, or the caller may not do this to what the body names.</summary>
+    /// <summary>Deserializes a JSON body and authorizes the resources that it names. Returns null if an error response was sent.</summary>
     public async Task<T?> ReadAsync<T>(HttpContext context, JsonTypeInfo<T> type)
         where T : class
     {
@@ -168,10 +172,10 @@ internal sealed class RestContext(
 
     public static string GroupOf(HttpContext context) => (string)context.Request.RouteValues["group"]!;
 
-    /// <summary>The topic the route names. The server has decoded the path once; what is still encoded then is not a name.</summary>
+    /// <summary>Returns the route's topic. The path is decoded only once, so a doubly encoded name is invalid.</summary>
     public Result<TopicImage> TopicOf(HttpContext context) => Topics.Describe((string)context.Request.RouteValues["topic"]!);
 
-    /// <summary>The partition the route names, which the topic has.</summary>
+    /// <summary>Returns the route's partition after checking that it exists.</summary>
     public Result<(TopicImage Topic, TopicPartition Partition)> PartitionOf(HttpContext context)
     {
         if (!TopicOf(context).TryGet(out TopicImage? topic, out Error error))

@@ -1,12 +1,12 @@
 namespace GoQueue.Server.Protocols.Rest;
 
 /// <summary>
-/// Waits for a caller to take what is written, but not for ever: then its connection is cut. Kestrel's own limit is a rate, which gives a caller
-/// that reads nothing longer the more there is to read, and stands for all listeners; it is off.
+/// Disconnects clients that do not read their response within a timeout. Kestrel's minimum rate is disabled instead, because it applies to
+/// all listeners and gives a stalled client more time for larger responses.
 /// </summary>
 internal static class SlowCaller
 {
-    /// <exception cref="OperationCanceledException">The caller is gone, or took nothing for that long and was cut.</exception>
+    /// <exception cref="OperationCanceledException">The client disconnected or timed out.</exception>
     public static ValueTask TakesAsync(HttpContext context, ValueTask<System.IO.Pipelines.FlushResult> writing, TimeSpan limit, TimeProvider time)
     {
         if (writing.IsCompletedSuccessfully && !writing.Result.IsCompleted)
@@ -25,7 +25,7 @@ internal static class SlowCaller
         }
     }
 
-    /// <exception cref="OperationCanceledException">As above.</exception>
+    /// <exception cref="OperationCanceledException">The client disconnected or timed out.</exception>
     public static ValueTask TakesAsync(HttpContext context, Task writing, TimeSpan limit, TimeProvider time) =>
         writing.IsCompletedSuccessfully ? ValueTask.CompletedTask : new(WaitAsync(context, writing, limit, time));
 
@@ -38,7 +38,7 @@ internal static class SlowCaller
         catch (TimeoutException slow)
         {
             context.Abort();
-            await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // the buffers of the answer are its own until then
+            await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // the write owns the buffers until it ends
             throw new OperationCanceledException("the client stopped reading for too long and was disconnected", slow);
         }
     }

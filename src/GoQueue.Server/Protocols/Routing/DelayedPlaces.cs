@@ -5,11 +5,14 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Server.Protocols.Routing;
 
-/// <summary>Delayed messages wait where their keys are now, unless they wait, or have waited, in a partition that had the keys before (<see cref="EarlierPlaces"/>).</summary>
+/// <summary>
+/// Schedules delayed messages in their keys' current partition, unless a partition that owned the keys before a split has already stored
+/// them (<see cref="EarlierPlaces"/>).
+/// </summary>
 internal static class DelayedPlaces
 {
-    /// <param name="partition">Which one has the keys of all messages.</param>
-    /// <param name="refusedBy">It and those before it were asked.</param>
+    /// <param name="partition">The partition that currently owns the keys of all messages.</param>
+    /// <param name="refusedBy">The last partition tried. It and its ancestors are skipped.</param>
     public static async ValueTask<PublishReceipt> ScheduleAsync(
         IDelayedRequests delayed, TopicImage topic, PartitionIndex partition, IReadOnlyList<DelayedMessage> messages, UnixMillis now, PartitionIndex? refusedBy = null)
     {
@@ -35,7 +38,7 @@ internal static class DelayedPlaces
             return rest;
         }
 
-        // Alone they are answered like the first time.
+        // Sent on their own, the duplicates return their original results.
         PublishReceipt repeated = At(first, await delayed.ScheduleAsync(new TopicPartition(topic.Id, first), [.. there.Select(i => messages[i])], known), there.Length);
         if (!repeated.IsOk)
         {

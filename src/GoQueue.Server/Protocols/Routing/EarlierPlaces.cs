@@ -4,20 +4,21 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Server.Protocols.Routing;
 
 /// <summary>
-/// Where a message may have been stored before its key moved to an added partition. A publish that may be a repeat goes there first, as from a node that has not heard of that partition (ADR 0020): the leader knows
-/// the repeat and answers like the first time, or it refuses the message, has stored nothing, and the message goes on.
+/// Finds the partitions that owned a key before partitions were added. A possible duplicate is sent there first, with the old partition
+/// count (ADR 0020). That leader either recognizes the duplicate and returns the original result, or rejects it without storing it, and the
+/// next partition is tried.
 /// </summary>
 internal static class EarlierPlaces
 {
-    /// <summary>How long a leader remembers requests of a producer.</summary>
+    /// <summary>How long a leader retains a producer's deduplication state.</summary>
     public static readonly TimeSpan ProducerWindow = TimeSpan.FromDays(1);
 
-    /// <summary>Nodes may disagree so far about the time at which partitions were added.</summary>
+    /// <summary>The tolerated clock skew for the time at which partitions were added.</summary>
     private const long ClockMillis = 60_000;
 
-    /// <summary>The partition to ask, and how many the topic had when it was the one to ask.</summary>
-    /// <param name="now">Which one has the key.</param>
-    /// <param name="refusedBy">It and those before it were asked.</param>
+    /// <summary>Returns the next partition to try, and the topic's partition count when that partition owned the key.</summary>
+    /// <param name="now">The partition that currently owns the key.</param>
+    /// <param name="refusedBy">The last partition tried. It and its ancestors are skipped.</param>
     public static (PartitionIndex Partition, int KnownPartitions) FirstOf(TopicImage topic, PartitionIndex now, TimeSpan window, UnixMillis time, PartitionIndex? refusedBy = null)
     {
         (PartitionIndex at, int known) = (now, topic.Partitions.Count);

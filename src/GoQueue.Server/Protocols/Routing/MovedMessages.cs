@@ -8,19 +8,19 @@ using GoQueue.Server.Runtime;
 namespace GoQueue.Server.Protocols.Routing;
 
 /// <summary>
-/// Messages that this node gave to a partition by their keys and that were refused there: partitions were added that have some of the keys, and this node had not heard of them (ADR 0020). Each message goes to
-/// the partition that has its key now, past those that may have stored it before.
+/// Reroutes keyed messages that a leader rejected because this node did not yet know about added partitions (ADR 0020). Each message goes
+/// to its key's current partition, after trying those that may already have stored it.
 /// </summary>
 internal sealed class MovedMessages(IPartitionRequests partitions, IMetadataView metadata, TimeProvider time)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
-    /// <summary>Whether the messages have to move.</summary>
+    /// <summary>Returns whether the messages must be rerouted.</summary>
     public static bool Concerns(in PublishRequest request, in PublishReceipt receipt) => request.KnownPartitions > 0 && receipt.Error.Code == ErrorCode.PreconditionFailed;
 
-    /// <summary>Several batches of one request go one after the other, so that each key keeps its order.</summary>
-    /// <param name="refused">Its batch stays with the caller.</param>
-    /// <param name="repeats">Of the refusal: messages that are there all the same, and are asked for again alone.</param>
+    /// <summary>Republishes a rejected batch. The resulting batches are sent sequentially to preserve per-key order.</summary>
+    /// <param name="refused">The rejected request. The caller keeps ownership of its batch.</param>
+    /// <param name="repeats">The messages that the rejection reported as already stored. They are resubmitted separately.</param>
     public async ValueTask<PublishReceipt> PublishAsync(PublishRequest refused, RepeatedMessage[]? repeats)
     {
         if (!(await LearnAsync(refused)).TryGet(out TopicImage? topic, out Error unknown))
@@ -56,7 +56,7 @@ internal sealed class MovedMessages(IPartitionRequests partitions, IMetadataView
         return weakest with { Repeats = null, Moved = stored };
     }
 
-    /// <summary>The topic with more partitions than were known.</summary>
+    /// <summary>Waits until the metadata shows more partitions than the request knew.</summary>
     private async ValueTask<Result<TopicImage>> LearnAsync(PublishRequest refused)
     {
         using CancellationTokenSource patience = new(Patience, time);
@@ -128,6 +128,6 @@ internal sealed class MovedMessages(IPartitionRequests partitions, IMetadataView
         return parts;
     }
 
-    /// <param name="Places">Of its messages in the batch that was refused.</param>
+    /// <param name="Places">The indexes of its messages in the rejected batch.</param>
     private sealed record Part(PartitionIndex Partition, int KnownPartitions, SharedBuffer Batch, List<int> Places);
 }

@@ -4,7 +4,7 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Server.Protocols.Routing;
 
-/// <summary>From the names on the wire to a partition of the broker.</summary>
+/// <summary>Resolves a topic name and partition number to a partition.</summary>
 internal static class PartitionLookup
 {
     /// <summary>Codes: InvalidTopicName, UnknownTopic, UnknownPartition.</summary>
@@ -20,8 +20,11 @@ internal static class PartitionLookup
             : Unknown(image, partition);
     }
 
-    /// <summary>As <see cref="Find"/>, for a reader that goes on where it was. Codes: also LogTruncated when the topic is another one by now, InvalidArgument, MetadataUnavailable.</summary>
-    /// <param name="topicId">The topic that it has read; empty is not checked.</param>
+    /// <summary>
+    /// Like <see cref="Find"/>, for a resuming consumer. Additional codes: LogTruncated if the topic was re-created, InvalidArgument,
+    /// MetadataUnavailable.
+    /// </summary>
+    /// <param name="topicId">The ID of the topic that the consumer has been reading; empty skips the check.</param>
     public static async ValueTask<Result<PartitionTarget>> FindAsync(ITopicRequests topics, string topic, string topicId, int partition, CancellationToken cancellationToken)
     {
         Result<PartitionTarget> target = Find(topics, topic, partition);
@@ -46,5 +49,5 @@ internal static class PartitionLookup
         ErrorCode.UnknownPartition, $"topic {topic.Name} has partitions 0 to {topic.Partitions.Count - 1}, not {partition}");
 }
 
-/// <summary>A partition and the topic it is of.</summary>
+/// <summary>A partition and its topic.</summary>
 internal readonly record struct PartitionTarget(TopicImage Topic, TopicPartition Partition);

@@ -3,12 +3,12 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Server.Protocols.Routing;
 
-/// <summary>Questions to the leaders of many topics, side by side: one after the other, ten thousand take seconds.</summary>
+/// <summary>Queries the leaders of many topics concurrently. Sequential queries would take seconds for 10,000 topics.</summary>
 internal static class TopicQuestions
 {
     private const int AtOnce = 16;
 
-    /// <summary>Answers in the order of the topics. Codes: those of the first that did not answer.</summary>
+    /// <summary>Returns the results in topic order, or the error of the first topic that failed.</summary>
     public static async ValueTask<Result<(TopicImage Topic, T Answer)[]>> AskAllAsync<T>(this IReadOnlyList<TopicImage> topics, Func<TopicImage, CancellationToken, ValueTask<Result<T>>> ask, CancellationToken cancellationToken)
     {
         Result<T>[] answers = new Result<T>[topics.Count];

@@ -1,5 +1,5 @@
 namespace GoQueue.Server.Protocols.WebConsole;
 
-/// <summary>Marks a POST that only asks, such as a plan: a console that may only look may send it.</summary>
+/// <summary>Marks a read-only POST, such as a plan, which the console may send in read mode.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class ChangesNothingAttribute : Attribute;

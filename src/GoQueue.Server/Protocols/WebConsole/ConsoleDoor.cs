@@ -5,15 +5,15 @@ using GoQueue.Server.Protocols.Rest;
 namespace GoQueue.Server.Protocols.WebConsole;
 
 /// <summary>
-/// What requests of the web console pass: those that come by its own listener, and those below <c>/console/</c>, where its pages find the interfaces of this node by relative addresses, so that they
-/// work below any path of a proxy. It holds them to <c>console.mode</c> whatever the page sends.
+/// Enforces <c>console.mode</c> on requests to the console listener or under <c>/console/</c>, regardless of what the page sends. The
+/// console calls the APIs by relative URLs under that path, so it works with any proxy prefix.
 /// </summary>
 internal sealed class ConsoleDoor(ServerOptions options)
 {
     private static readonly PathString Console = "/console";
     private static readonly PathString[] Interfaces = ["/v1", "/schemas", "/openapi", "/health"];
 
-    /// <summary>Before routing: what the page asks below its own address is meant for the interfaces beside it.</summary>
+    /// <summary>Rewrites API paths under <c>/console</c> to the real API paths. Call before routing.</summary>
     public static void Enter(HttpContext context)
     {
         HttpRequest request = context.Request;
@@ -35,7 +35,7 @@ internal sealed class ConsoleDoor(ServerOptions options)
         }
     }
 
-    /// <summary>After routing. False: the refusal is answered.</summary>
+    /// <summary>Checks the console mode after routing. Returns false if an error response was sent.</summary>
     public async ValueTask<bool> AdmitAsync(HttpContext context)
     {
         bool isOwnListener = context.Features.Get<ListenerMark>() is { IsConsole: true };
@@ -56,7 +56,7 @@ internal sealed class ConsoleDoor(ServerOptions options)
                     "this console is read-only (console.mode is read); use the command line, or ask an administrator to set "
                     + "console.mode to write")),
 
-            // A page of another site can have a browser send a form or text, but not this.
+            // Another site can make a browser send a form or plain text, but not JSON.
             _ when !request.HasJsonContentType() => (StatusCodes.Status415UnsupportedMediaType, new Error(ErrorCode.MalformedRequest,
                 "console requests that make changes require content-type: application/json, even without a body")),
             _ => default,

@@ -3,7 +3,7 @@ using System.Reflection;
 
 namespace GoQueue.Server.Protocols.WebConsole;
 
-/// <summary>The files of the console in this program, compressed by its build. There are none when it was built without Node.js.</summary>
+/// <summary>The console's embedded, precompressed files. A build without Node.js has none.</summary>
 internal sealed class ConsoleFiles
 {
     private const string Prefix = "console/";
@@ -15,7 +15,7 @@ internal sealed class ConsoleFiles
     {
     }
 
-    /// <param name="program">Whose resources they are.</param>
+    /// <param name="program">The assembly that contains the resources.</param>
     internal ConsoleFiles(Assembly program)
     {
         foreach (string name in program.GetManifestResourceNames().Where(static name => name.StartsWith(Prefix, StringComparison.Ordinal)))
@@ -43,7 +43,7 @@ internal sealed class ConsoleFiles
 }
 
 /// <param name="IsImmutable">Its name changes with its content.</param>
-/// <param name="Compressed">With gzip, which every browser takes also without TLS.</param>
+/// <param name="Compressed">The content in gzip, which all browsers accept even without TLS.</param>
 internal sealed record ConsoleFile(string ContentType, bool IsImmutable, byte[] Compressed)
 {
     public byte[] Inflate()

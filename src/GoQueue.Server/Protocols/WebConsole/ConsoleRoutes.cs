@@ -2,10 +2,13 @@ using System.Text;
 
 namespace GoQueue.Server.Protocols.WebConsole;
 
-/// <summary><c>/console</c>: the pages of the web console. They hold nothing of the cluster and are open to everybody; what they ask for is not.</summary>
+/// <summary>
+/// Serves the web console's static pages at <c>/console</c>. They contain no cluster data and need no authentication, unlike their API
+/// calls.
+/// </summary>
 internal static class ConsoleRoutes
 {
-    /// <summary>Nothing but its own files runs or is loaded, and nothing that users wrote can become markup.</summary>
+    /// <summary>The Content Security Policy: only the console's own files load, and user data cannot become markup.</summary>
     private const string Policy =
         "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'";
 
@@ -32,7 +35,7 @@ internal static class ConsoleRoutes
         string path = context.Request.RouteValues["file"] as string ?? string.Empty;
         if (path.Length == 0 && !context.Request.Path.Value!.EndsWith('/'))
         {
-            // Relative, as all addresses of the console: it may be below a path that only a proxy knows.
+            // Use a relative URL, because a proxy may add a path prefix.
             response.StatusCode = StatusCodes.Status302Found;
             response.Headers.Location = "console/";
             return Task.CompletedTask;

@@ -7,8 +7,9 @@ using GoQueue.Server.Configuration;
 namespace GoQueue.Server.Security.Audit;
 
 /// <summary>
-/// Who did what: one JSON object a line, in a file of its own. Acts are never left out: whoever makes them waits for the file when it is behind. Refusals are counted instead when they come faster
-/// than they can be written, and many alike become one line a second.
+/// Writes the audit log, a separate file with one JSON object per line. When the writer lags, administrative operations wait; their entries
+/// are dropped only if the file cannot be written. Denials that arrive too fast are counted instead, and identical ones are merged into one
+/// line per second.
 /// </summary>
 internal sealed class AuditLog : IAsyncDisposable
 {
@@ -34,11 +35,11 @@ internal sealed class AuditLog : IAsyncDisposable
 
     public bool IsOn => options.File is not null;
 
-    /// <summary>An administrative act, with how it ended.</summary>
+    /// <summary>Records an administrative operation and its outcome.</summary>
     public ValueTask ActedAsync(Caller caller, string act, AuditTrail about, string result) =>
         IsOn ? entries.Writer.WriteAsync(new AuditEntry(time.GetUtcNow(), caller, act, about.On, result, 1) { Request = about.Request, Changes = about.Changes }) : ValueTask.CompletedTask;
 
-    /// <summary>What may come many times a second, as refusals do. Costs a look-up when the same was there a moment ago.</summary>
+    /// <summary>Records a high-frequency event, such as a denial. A recent duplicate costs only a lookup.</summary>
     public void Counted(Caller caller, string act, string on, string result)
     {
         if (!IsOn)
@@ -96,12 +97,12 @@ internal sealed class AuditLog : IAsyncDisposable
             }
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
             {
-                // The node goes on: it would be worse if a full disk kept an admin from freeing it.
+                // Keep running: a full disk must not prevent an admin from freeing space.
                 AccessLog.AuditNotWritten(log, options.File!, failure);
                 await Task.Delay(AlikeFor, time);
                 while (entries.Reader.Count > MaxPending / 2 && entries.Reader.TryRead(out _))
                 {
-                    // What waits longest goes first.
+                    // Drop the oldest entries first.
                 }
             }
         }
@@ -118,7 +119,7 @@ internal sealed class AuditLog : IAsyncDisposable
         return new FileStream(options.File!, mode);
     }
 
-    /// <summary>FILE becomes FILE.1, that one FILE.2, and the oldest goes.</summary>
+    /// <summary>Renames FILE to FILE.1, FILE.1 to FILE.2 and so on, and discards the oldest file.</summary>
     private void Rotate()
     {
         string path = options.File!;
@@ -137,7 +138,7 @@ internal sealed class AuditLog : IAsyncDisposable
         }
     }
 
-    /// <summary>The writer escapes whatever could end a line or begin another one.</summary>
+    /// <summary>Formats an entry as one line. The JSON writer escapes all line breaks.</summary>
     private static byte[] LineOf(AuditEntry entry)
     {
         using MemoryStream line = new();

@@ -4,7 +4,7 @@ using GoQueue.Metadata.Planning;
 
 namespace GoQueue.Server.Security.Audit;
 
-/// <summary>What an administrative request is about; there is none on other requests.</summary>
+/// <summary>Collects the audit details of an administrative request. Other requests have no trail.</summary>
 internal sealed class AuditTrail
 {
     private const int MaxNames = 100;
@@ -13,20 +13,23 @@ internal sealed class AuditTrail
     private const int MaxChanges = 100;
     private const int MaxChangeText = 200;
 
-    /// <summary>Plans are compared far from the request, by code that REST and gRPC share. Only administrative requests set this, so no other pays for it.</summary>
+    /// <summary>
+    /// The ambient trail, for the planning code that REST and gRPC share and that has no access to the request. Only administrative
+    /// requests set it, so others incur no cost.
+    /// </summary>
     private static readonly AsyncLocal<AuditTrail?> Attended = new();
 
     private readonly List<string> on = [];
 
     public IReadOnlyList<string> On => on;
 
-    /// <summary>The body in JSON, or the beginning of a long one; empty without one. No administrative request holds a secret.</summary>
+    /// <summary>The JSON body, truncated if long; empty if there is none. Administrative requests never contain secrets.</summary>
     public string Request { get; private set; } = string.Empty;
 
-    /// <summary>What the act made otherwise, or the first hundred; empty where nobody has compared that.</summary>
+    /// <summary>The first 100 changes that the operation applied; empty if they were not computed.</summary>
     public IReadOnlyList<PlannedChange> Changes { get; private set; } = [];
 
-    /// <summary>From here on, in the caller and in what it awaits, <see cref="Changed"/> speaks of this request.</summary>
+    /// <summary>Makes <see cref="Changed"/> refer to this request in the caller's async flow.</summary>
     public static void Attend(HttpContext http)
     {
         if (http.Features.Get<AuditTrail>() is { } trail)
@@ -35,7 +38,7 @@ internal sealed class AuditTrail
         }
     }
 
-    /// <summary>The act is done, and this is what it did.</summary>
+    /// <summary>Records the changes of a completed operation.</summary>
     public static void Changed(IEnumerable<PlannedChange> changes)
     {
         if (Attended.Value is { } trail)

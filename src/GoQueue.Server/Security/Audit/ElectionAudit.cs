@@ -6,10 +6,13 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Server.Security.Audit;
 
-/// <summary>Has elections in the audit log after which acknowledged records may be missing, on the node that decided them: no request does it, so no request is noted.</summary>
+/// <summary>
+/// Writes unclean leader elections, which can lose acknowledged records, to the deciding node's audit log. No request triggers them, so
+/// request auditing would miss them.
+/// </summary>
 internal sealed class ElectionAudit(AuditLog audit, NodeId self, IMetadataLog metadata)
 {
-    /// <summary>Returns at once.</summary>
+    /// <summary>Records an election without blocking.</summary>
     public void Note(PartitionChange change) => _ = WriteAsync(change);
 
     private async Task WriteAsync(PartitionChange change)
@@ -23,7 +26,7 @@ internal sealed class ElectionAudit(AuditLog audit, NodeId self, IMetadataLog me
         }
         catch (ChannelClosedException)
         {
-            // The node is stopping. GET /v1/admin/events has it, too.
+            // The node is stopping. GET /v1/admin/events also lists the election.
         }
     }
 }

@@ -6,12 +6,12 @@ using GoQueue.Server.Runtime;
 namespace GoQueue.Server.Security.Authentication;
 
 /// <summary>
-/// The first way in: a key of the role admin in a file of this node, which takes it beside those of the cluster. Whoever can read the file is trusted with the node anyway. It is made at the
-/// first start, or comes from outside, the same for all nodes.
+/// The bootstrap credential: an admin key in a local file, which this node accepts in addition to the cluster's keys. A user who can read
+/// the file is already trusted with the node. The key is generated at first start, or provisioned externally for all nodes.
 /// </summary>
 internal sealed class AdminKey
 {
-    /// <summary>Who it stands for in logs.</summary>
+    /// <summary>The user name shown in logs.</summary>
     private const string User = "admin-key-file";
 
     private AdminKey(AccessKey stored, string path, bool isNew)
@@ -25,13 +25,13 @@ internal sealed class AdminKey
 
     public string Path { get; }
 
-    /// <summary>Made by this start.</summary>
+    /// <summary>Whether the key was generated during this startup.</summary>
     public bool IsNew { get; }
 
-    /// <summary>Others on this machine may read it, so that they are admins too.</summary>
+    /// <summary>Whether other local users can access the file and thereby become admins.</summary>
     public bool IsReadByOthers { get; private init; }
 
-    /// <exception cref="StartRefusedException">The file cannot be used; says why.</exception>
+    /// <exception cref="StartRefusedException">The file is unusable; the message gives the reason.</exception>
     public static AdminKey Load(string path, TimeProvider time)
     {
         try
@@ -56,7 +56,7 @@ internal sealed class AdminKey
         }
     }
 
-    /// <summary>Whole or not at all. False when another node that shares the file was first.</summary>
+    /// <summary>Creates the file atomically. Returns false if another node that shares the file created it first.</summary>
     private static bool TryWrite(string path, ApiKey key)
     {
         string temporary = $"{path}.{key.Id}.tmp";

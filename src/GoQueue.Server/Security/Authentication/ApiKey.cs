@@ -5,7 +5,7 @@ using GoQueue.Metadata.Access;
 
 namespace GoQueue.Server.Security.Authentication;
 
-/// <summary>An API key as its owner has it: <c>gqk_ID_SECRET</c>. Shown once; its <see cref="ToString"/> leaves the secret out.</summary>
+/// <summary>A plaintext API key: <c>gqk_ID_SECRET</c>. It is shown only once, and <see cref="ToString"/> omits the secret.</summary>
 internal sealed class ApiKey
 {
     public const string Prefix = "gqk_";
@@ -24,14 +24,14 @@ internal sealed class ApiKey
     /// <summary>The public part.</summary>
     public string Id { get; }
 
-    /// <summary>All of it, for its owner.</summary>
+    /// <summary>Returns the full key, including the secret, for its owner.</summary>
     public string Reveal() => $"{Prefix}{Id}_{Base64Url.EncodeToString(secret)}";
 
     public override string ToString() => $"{Prefix}{Id}_...";
 
     public static ApiKey Draw() => new(RandomNumberGenerator.GetString(IdCharacters, AccessKey.IdLength), RandomNumberGenerator.GetBytes(SecretBytes));
 
-    /// <summary>False for anything that <see cref="Reveal"/> does not make.</summary>
+    /// <summary>Parses exactly the format that <see cref="Reveal"/> produces.</summary>
     public static bool TryParse(ReadOnlySpan<char> text, out ApiKey? key)
     {
         key = null;
@@ -51,7 +51,7 @@ internal sealed class ApiKey
         return true;
     }
 
-    /// <summary>What the cluster keeps of it.</summary>
+    /// <summary>Returns the hashed form that the cluster stores.</summary>
     public AccessKey ToStored(string user, IEnumerable<string> roles, string tenant, UnixMillis created, UnixMillis expires)
     {
         byte[] salt = RandomNumberGenerator.GetBytes(AccessKey.SaltLength);
@@ -69,7 +69,7 @@ internal sealed class ApiKey
         };
     }
 
-    /// <summary>In the same time whatever the difference is.</summary>
+    /// <summary>Compares with a stored key in constant time.</summary>
     public bool Matches(AccessKey stored) => CryptographicOperations.FixedTimeEquals(Hash(stored.Salt), stored.Hash);
 
     private byte[] Hash(ReadOnlySpan<byte> salt)

@@ -4,8 +4,9 @@ using System.Net;
 namespace GoQueue.Server.Security.Authentication;
 
 /// <summary>
-/// Slows down addresses that fail to say who they are: after a few failures each further answer waits longer. Nothing else of the address waits, since others may share it. What is remembered, and how
-/// many wait at one time, is bounded: beyond the bounds an answer comes at once.
+/// Throttles failed authentications per address: after a few failures, each further rejection is delayed longer. Other requests are not
+/// delayed, because clients can share an address. The numbers of tracked addresses and delayed requests are bounded; beyond those limits,
+/// rejections are immediate.
 /// </summary>
 internal sealed class FailureBrake(TimeProvider time)
 {
@@ -19,7 +20,7 @@ internal sealed class FailureBrake(TimeProvider time)
     private readonly ConcurrentDictionary<IPAddress, Failures> byAddress = new();
     private int waiting;
 
-    /// <summary>The next failure of an address; returns when it may be answered.</summary>
+    /// <summary>Counts a failure and waits until the rejection may be sent.</summary>
     public async ValueTask WaitAsync(IPAddress? address, CancellationToken cancellationToken)
     {
         TimeSpan wait = address is null ? TimeSpan.Zero : Count(address);

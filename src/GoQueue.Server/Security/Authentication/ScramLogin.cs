@@ -5,7 +5,9 @@ using GoQueue.Metadata.Access;
 
 namespace GoQueue.Server.Security.Authentication;
 
-/// <summary>The server's side of one login by SCRAM (RFC 5802), which has two messages of the client. Says the same of users that there are and others.</summary>
+/// <summary>
+/// The server side of one SCRAM exchange (RFC 5802), which has two client messages. Responses do not reveal whether a user exists.
+/// </summary>
 internal sealed class ScramLogin(HashAlgorithmName hash)
 {
     private const int NonceBytes = 18;
@@ -13,9 +15,9 @@ internal sealed class ScramLogin(HashAlgorithmName hash)
     private string user = string.Empty;
     private string channel = string.Empty;
     private string nonce = string.Empty;
-    private string said = string.Empty; // by both, as far as it is proved
+    private string said = string.Empty; // the messages so far, which the proof covers
 
-    /// <summary>The client says who it is; it is told with what to salt its proof. Codes: Unauthenticated.</summary>
+    /// <summary>Processes the client-first message and returns the server-first message with the salt. Codes: Unauthenticated.</summary>
     public Result<string> Begin(string message)
     {
         int bare = message.IndexOf(',') is var first and >= 0 ? message.IndexOf(',', first + 1) + 1 : 0;
@@ -33,16 +35,16 @@ internal sealed class ScramLogin(HashAlgorithmName hash)
         return answer;
     }
 
-    /// <summary>The client proves that it has a key of the user, and is told what proves the same of the cluster. Codes: Unauthenticated.</summary>
-    /// <param name="keys">Those of the cluster that are in force.</param>
-    /// <param name="found">Whose login it is.</param>
+    /// <summary>Verifies the client proof against the user's keys and returns the server signature. Codes: Unauthenticated.</summary>
+    /// <param name="keys">The cluster's valid keys.</param>
+    /// <param name="found">The key that matched.</param>
     public Result<string> Finish(string message, IEnumerable<AccessKey> keys, out AccessKey? found)
     {
         found = null;
         int proofAt = message.LastIndexOf(",p=", StringComparison.Ordinal);
         string[] fields = proofAt < 0 ? [] : message[..proofAt].Split(',');
         byte[] proof = new byte[SHA512.HashSizeInBytes];
-        // librdkafka before 2.6.1 puts its own part of the nonce there twice. What it proves has it as it came.
+        // librdkafka before 2.6.1 sends its part of the nonce twice. Its proof covers the nonce as sent.
         if (fields.Length < 2 || FieldOf(fields[0], 'c') != channel || FieldOf(fields[1], 'r')?.EndsWith(nonce, StringComparison.Ordinal) != true || !Convert.TryFromBase64String(message[(proofAt + 3)..], proof, out int length))
         {
             return Refused("the final SCRAM message is malformed or does not match the first message");

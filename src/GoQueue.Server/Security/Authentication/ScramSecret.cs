@@ -5,23 +5,23 @@ using GoQueue.Metadata.Access;
 namespace GoQueue.Server.Security.Authentication;
 
 /// <summary>
-/// What is kept of an API key so that SCRAM (RFC 5802) can check it. The salt follows from the user, so that one exchange fits all keys of a user and a key can be rotated without a change of the user's name; a secret of 256
-/// random bits needs none that is unknown (ADR 0053).
+/// Derives the SCRAM (RFC 5802) verifiers of an API key. The salt is derived from the user name, so one exchange works for all of a user's
+/// keys and rotation keeps the name. A secret of 256 random bits needs no unpredictable salt (ADR 0053).
 /// </summary>
 internal static class ScramSecret
 {
-    /// <summary>The least that clients take; more would only keep honest ones waiting.</summary>
+    /// <summary>The minimum that clients accept. More would only slow down legitimate clients.</summary>
     public const int Iterations = 4096;
 
     private const int SaltBytes = 16;
 
     public static byte[] SaltOf(string user) => SHA256.HashData(Encoding.UTF8.GetBytes("goqueue scram " + user))[..SaltBytes];
 
-    /// <summary>As <see cref="AccessKey.Scram"/>.</summary>
-    /// <param name="password">The whole key, as its owner has it.</param>
+    /// <summary>Computes the value of <see cref="AccessKey.Scram"/>.</summary>
+    /// <param name="password">The full plaintext API key.</param>
     public static byte[] Derive(string user, string password) => [.. Derive(HashAlgorithmName.SHA256, user, password), .. Derive(HashAlgorithmName.SHA512, user, password)];
 
-    /// <summary>The part of a key that is for this hash: what proves the client, and what proves the cluster to it.</summary>
+    /// <summary>Returns the keys for one hash algorithm. StoredKey verifies the client, and ServerKey authenticates the server.</summary>
     public static (ReadOnlyMemory<byte> StoredKey, ReadOnlyMemory<byte> ServerKey) Of(AccessKey key, HashAlgorithmName hash)
     {
         (int at, int length) = hash == HashAlgorithmName.SHA256 ? (0, SHA256.HashSizeInBytes) : (2 * SHA256.HashSizeInBytes, SHA512.HashSizeInBytes);

@@ -84,7 +84,7 @@ internal sealed class TokenAuthentication(TokenOptions options, IssuerKeys issue
     }
 }
 
-/// <summary>What can end a token after it has been verified.</summary>
+/// <summary>The properties by which a verified token can later become invalid.</summary>
 /// <param name="Expires">The <c>exp</c> claim.</param>
 /// <param name="SigningKey">The thumbprint of the key that signed the token.</param>
 internal sealed record VerifiedToken(DateTimeOffset Expires, string SigningKey);

@@ -37,7 +37,7 @@ internal sealed partial class ForeignNames(MetadataImage image)
             : new ForeignNames(image);
     }
 
-    /// <summary>The same, but also null when the request is not a call on the cluster.</summary>
+    /// <summary>Like <c>For</c>, but also returns null if the request is not a cluster call.</summary>
     public static ForeignNames? ForClusterCall(HttpContext http) =>
         http.GetEndpoint()?.Metadata.GetOrderedMetadata<NeedsAttribute>().Any(static need => need.Resource == ResourceKind.Cluster) == true
             ? For(http)

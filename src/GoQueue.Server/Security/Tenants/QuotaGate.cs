@@ -9,10 +9,13 @@ using Microsoft.AspNetCore.Connections.Features;
 
 namespace GoQueue.Server.Security.Tenants;
 
-/// <summary>Makes callers wait who do more than a quota of their tenant, user or client allows, and refuses connections beyond it. Costs a look at the metadata while there is no quota.</summary>
+/// <summary>
+/// Throttles callers that exceed a tenant, user or client quota, and rejects connections beyond the quota. Without quotas, the cost is one
+/// metadata lookup.
+/// </summary>
 internal sealed class QuotaGate(IMetadataView metadata, Func<IQuotas?> quotas, WritingTenants writing, TimeProvider time)
 {
-    /// <summary>Response header: for how many milliseconds the request was held back.</summary>
+    /// <summary>Response header with the throttle time in milliseconds.</summary>
     public const string Header = "goqueue-throttle-ms";
 
     private readonly TenantShares shares = new(writing, tenant => metadata.Image.Tenants.Contains(tenant));
@@ -23,18 +26,24 @@ internal sealed class QuotaGate(IMetadataView metadata, Func<IQuotas?> quotas, W
 
     public TenantShare ShareOf(string tenant) => shares.Of(tenant);
 
-    /// <summary>For every request, once it is known who sends it. What admins do for the cluster is free, so that they can always change a quota. Null when it may go on. Codes: Overloaded, QuotaExceeded.</summary>
+    /// <summary>
+    /// Applies quotas to an authenticated request. Cluster administration is exempt, so admins can always change a quota. Returns null to
+    /// proceed. Codes: Overloaded, QuotaExceeded.
+    /// </summary>
     public ValueTask<Error?> AdmitAsync(HttpContext http) =>
         quotas() is null || !IsOn || http.GetEndpoint() is not { } endpoint || endpoint.Metadata.GetMetadata<IAllowAnonymous>() is not null || endpoint.Metadata.GetMetadata<NeedsAdminAttribute>() is not null
             || endpoint.Metadata.GetOrderedMetadata<NeedsAttribute>() is var needs && needs.Any(static need => need.Resource == ResourceKind.Cluster) ? default
             : AdmitAsync(http, isRead: HttpMethods.IsGet(http.Request.Method) && needs.Any(static need => need is { Action: AccessActions.Consume, Resource: ResourceKind.Topic }));
 
     /// <inheritdoc cref="AdmitAsync(HttpContext)"/>
-    /// <param name="isRead">It gets messages, and so waits until those that were read before are paid for.</param>
+    /// <param name="isRead">The request reads messages, so it first waits until the quota debt of earlier reads is repaid.</param>
     public async ValueTask<Error?> AdmitAsync(HttpContext http, bool isRead) =>
         await ConnectAsync(http) ?? await EnterAsync(http, QuotaResource.RequestRate, 1) ?? (isRead ? await EnterAsync(http, QuotaResource.ReadRate, 0) : null);
 
-    /// <summary>Waits, and answers for how many milliseconds; the answer should say so. Codes: Overloaded, when it would take too long.</summary>
+    /// <summary>
+    /// Waits for quota and returns the delay in milliseconds, which the response should report. Codes: Overloaded if the delay would be too
+    /// long.
+    /// </summary>
     public async ValueTask<Result<int>> WaitAsync(HttpContext http, QuotaResource rate, long amount, CancellationToken cancellationToken)
     {
         if (quotas() is not { } rates)
@@ -55,7 +64,7 @@ internal sealed class QuotaGate(IMetadataView metadata, Func<IQuotas?> quotas, W
         return (int)Math.Ceiling(wait.TotalMilliseconds);
     }
 
-    /// <summary>The same for a call with one answer, whose headers say how long it was. Null when it may go on.</summary>
+    /// <summary>Waits for quota in a unary call and reports the delay in a response header. Returns null to proceed.</summary>
     public async ValueTask<Error?> EnterAsync(HttpContext http, QuotaResource rate, long amount)
     {
         if (!IsOn)
@@ -77,13 +86,16 @@ internal sealed class QuotaGate(IMetadataView metadata, Func<IQuotas?> quotas, W
         return null;
     }
 
-    /// <summary>Counts messages that were read; the next read waits for them.</summary>
-    /// <returns>How long.</returns>
+    /// <summary>Charges bytes that were already read. Any resulting delay applies to the next read.</summary>
+    /// <returns>The delay of the next read.</returns>
     public ValueTask<TimeSpan> HaveReadAsync(HttpContext http, long bytes) =>
         IsOn && bytes > 0 && quotas() is { } rates ? rates.SpendAsync(SubjectsOf(http), QuotaResource.ReadRate, bytes, CancellationToken.None) : default;
 
-    /// <summary>For streams and connections that are never refused: counts what they are about to do once everything earlier is paid for, however long that takes.</summary>
-    /// <returns>How long the next has to wait, but no longer than clients should be told.</returns>
+    /// <summary>
+    /// Throttles streams and connections without ever rejecting them. Waits as long as needed to repay earlier quota debt, then charges the
+    /// amount.
+    /// </summary>
+    /// <returns>The delay of the next operation, capped at the maximum reported to clients.</returns>
     public ValueTask<TimeSpan> PaceAsync(HttpContext http, QuotaResource rate, long amount, CancellationToken cancellationToken) =>
         IsOn && amount > 0 && quotas() is { } rates ? PaceAsync(rates, SubjectsOf(http), rate, amount, cancellationToken) : default;
 
@@ -91,7 +103,7 @@ internal sealed class QuotaGate(IMetadataView metadata, Func<IQuotas?> quotas, W
     {
         while (await rates.SpendAsync(subjects, rate, 0, cancellationToken) is var wait && wait > TimeSpan.Zero)
         {
-            await Task.Delay(Shorter(wait, IQuotas.MaxWait), time, cancellationToken); // the quota may be larger by then
+            await Task.Delay(Shorter(wait, IQuotas.MaxWait), time, cancellationToken); // recheck, because the quota may be raised
         }
 
         return Shorter(await rates.SpendAsync(subjects, rate, amount, cancellationToken), IQuotas.MaxWait);
@@ -99,7 +111,9 @@ internal sealed class QuotaGate(IMetadataView metadata, Func<IQuotas?> quotas, W
 
     private static TimeSpan Shorter(TimeSpan one, TimeSpan other) => one < other ? one : other;
 
-    /// <summary>The first request of a caller on a connection makes it count. One that is refused ends after its answer.</summary>
+    /// <summary>
+    /// Charges a connection to the caller's quotas on the first request. A rejected connection closes after the response.
+    /// </summary>
     public async ValueTask<Error?> ConnectAsync(HttpContext http)
     {
         if (!IsOn)
@@ -120,7 +134,7 @@ internal sealed class QuotaGate(IMetadataView metadata, Func<IQuotas?> quotas, W
         }
 
         connection.Holders = [];
-        await limits.ConnectAsync(subjects, CancellationToken.None); // so that it keeps no other one out
+        await limits.ConnectAsync(subjects, CancellationToken.None); // report the lower count, to free the slot
         http.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
         return refused;
     }

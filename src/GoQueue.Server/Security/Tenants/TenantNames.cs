@@ -6,12 +6,13 @@ using Microsoft.Extensions.Primitives;
 namespace GoQueue.Server.Security.Tenants;
 
 /// <summary>
-/// The one translation between the names that the callers of a tenant write and those that the cluster has: <c>orders</c> outside is <c>acme/orders</c> inside. Requests are translated before anybody looks at what they
-/// name, answers and refusals on their way out. A name that was forgotten is one of the default tenant, to which these callers have no right.
+/// Translates between tenant-local and internal names: <c>orders</c> is stored as <c>acme/orders</c>. Requests are translated before their
+/// names are used; responses and errors just before they are sent. A name that is accidentally left untranslated belongs to the default
+/// tenant, which these callers cannot access.
 /// </summary>
 internal sealed class TenantNames
 {
-    /// <summary>Translates nothing. What belongs to another tenant has its name before it.</summary>
+    /// <summary>The identity translation of the default tenant. Other tenants' resources keep their prefix.</summary>
     public static readonly TenantNames Default = new(string.Empty);
 
     private readonly string prefix;
@@ -22,20 +23,20 @@ internal sealed class TenantNames
 
     public static TenantNames Of(string tenant) => tenant == TenantName.Default ? Default : new TenantNames(TenantName.PrefixOf(tenant));
 
-    /// <summary>From outside to inside. An empty name stands for something else, and stays.</summary>
+    /// <summary>Adds the tenant prefix. An empty name has a special meaning and stays empty.</summary>
     public string Enter(string name) => IsDefault || name.Length == 0 ? name : prefix + name;
 
-    /// <summary>From inside to outside.</summary>
+    /// <summary>Removes the tenant prefix.</summary>
     public string Leave(string name) => !IsDefault && name.StartsWith(prefix, StringComparison.Ordinal) ? name[prefix.Length..] : name;
 
-    /// <summary>The same for all names in a text for people.</summary>
+    /// <summary>Removes the tenant prefix from all names in a text.</summary>
     public string LeaveText(string text)
     {
         for (int at = 0; !IsDefault && (at = text.IndexOf(prefix, at, StringComparison.Ordinal)) >= 0;)
         {
             if (at > 0 && (char.IsAsciiLetterOrDigit(text[at - 1]) || text[at - 1] is '-' or '.' or '_' or '/'))
             {
-                at += prefix.Length; // the end of something longer
+                at += prefix.Length; // the match is the suffix of a longer name
                 continue;
             }
 
@@ -45,13 +46,14 @@ internal sealed class TenantNames
         return text;
     }
 
-    /// <summary>The names in the path and the query of a request.</summary>
+    /// <summary>Adds the tenant prefix to the names in a request's path and query.</summary>
     public void EnterRequest(HttpRequest request)
     {
         foreach ((string key, object? value) in request.RouteValues.Where(static value => NamedFields.IsName(value.Key)).ToArray())
         {
             string name = (string)value!;
-            request.RouteValues[key] = Enter(key is "topic" or "group" ? name.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase) : name); // the server leaves slashes in a part of the path as they are
+            // The web server does not decode slashes within a path segment.
+            request.RouteValues[key] = Enter(key is "topic" or "group" ? name.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase) : name);
         }
 
         if (!IsDefault && request.Query.Count > 0)
@@ -61,7 +63,7 @@ internal sealed class TenantNames
         }
     }
 
-    /// <summary>The names in a message of the protocol, or in the body of a request.</summary>
+    /// <summary>Adds the tenant prefix to the names in a protobuf message or request body.</summary>
     public void EnterAll(object message)
     {
         if (!IsDefault)
@@ -81,7 +83,7 @@ internal sealed class TenantNames
 
 internal static class TenantNamesExtensions
 {
-    /// <summary>How the caller calls it. Costs nothing while nobody is asked who they are.</summary>
+    /// <summary>Converts an internal name to the caller's name. A no-op when authentication is off.</summary>
     public static string Shown(this HttpContext http, string name) => http.Features.Get<Caller>() is { } caller ? caller.Names.Leave(name) : name;
 
     public static Error Shown(this HttpContext http, in Error error) =>

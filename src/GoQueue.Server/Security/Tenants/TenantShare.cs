@@ -2,19 +2,19 @@ using GoQueue.Kafka.Serving;
 
 namespace GoQueue.Server.Security.Tenants;
 
-/// <summary>What the publish streams and Kafka producers of one tenant have under way on this node. Any thread.</summary>
+/// <summary>Tracks the in-flight bytes of one tenant's publish streams and Kafka producers on this node. Thread-safe.</summary>
 internal sealed class TenantShare(TenantShares all) : IPublishShare
 {
     private long bytes;
     private TaskCompletionSource? room;
 
-    /// <summary>Whether the tenant has to wait for answers before it sends more.</summary>
+    /// <summary>Whether the tenant must wait for acknowledgements before sending more.</summary>
     public bool IsUsedUp => Volatile.Read(ref bytes) >= TenantShares.Bytes && all.IsCrowded;
 
-    /// <summary>Somebody has begun to wait since there was room the last time.</summary>
+    /// <summary>Whether a caller has started waiting since capacity was last available.</summary>
     public bool IsWaitedFor => Volatile.Read(ref room) is not null;
 
-    /// <summary>A batch begins. It leaves when it has its answer.</summary>
+    /// <summary>Adds a batch to the in-flight total. Call <c>Leave</c> when it completes.</summary>
     public void Enter(int size) => Interlocked.Add(ref bytes, size);
 
     public void Leave(int size)
@@ -31,7 +31,7 @@ internal sealed class TenantShare(TenantShares all) : IPublishShare
         {
             TaskCompletionSource made = new(TaskCreationOptions.RunContinuationsAsynchronously);
             TaskCompletionSource waiting = Interlocked.CompareExchange(ref room, made, null) ?? made;
-            if (IsUsedUp) // what left before anybody was seen to wait wakes nobody
+            if (IsUsedUp) // recheck: a release before the waiter was registered sends no signal
             {
                 await waiting.Task.WaitAsync(cancellationToken);
             }

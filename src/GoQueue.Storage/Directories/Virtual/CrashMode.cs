@@ -1,17 +1,22 @@
 namespace GoQueue.Storage.Directories;
 
-/// <summary>What a virtual crash leaves of what was not flushed or synced.</summary>
+/// <summary>How much unflushed data survives a simulated crash.</summary>
 public enum CrashMode
 {
-    /// <summary>The process dies, the machine goes on: everything written is there.</summary>
+    /// <summary>A process crash: all written data survives.</summary>
     KeepAll = 0,
 
-    /// <summary>The power goes and nothing un-flushed was on its way.</summary>
+    /// <summary>A power failure in which no unflushed data reaches the disk.</summary>
     DropUnflushed = 1,
 
-    /// <summary>The power goes while writes are on their way: per file a prefix, or any subset of the sectors; per directory some of the changes.</summary>
+    /// <summary>
+    /// A power failure with writes in flight. Each file keeps a prefix or any subset of its unflushed sectors, and each directory keeps
+    /// some of its changes.
+    /// </summary>
     Tear = 2,
 }
 
-/// <summary>Thrown out of the operation at which a virtual disk was told to crash, and by every later use of a handle from before.</summary>
+/// <summary>
+/// Thrown by the operation at which a virtual disk is set to crash, and by any later use of a handle from before the crash.
+/// </summary>
 public sealed class VirtualCrashException() : Exception("the virtual disk crashed here");

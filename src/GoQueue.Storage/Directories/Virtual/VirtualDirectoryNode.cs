@@ -1,6 +1,6 @@
 namespace GoQueue.Storage.Directories;
 
-/// <summary>The entries of a virtual directory: as the process sees them, as the device has them, and the changes between, in order.</summary>
+/// <summary>A virtual directory: its visible entries, its durable entries, and the ordered unsynced changes between them.</summary>
 internal sealed class VirtualDirectoryNode
 {
     private readonly List<Change> pending = [];
@@ -23,7 +23,7 @@ internal sealed class VirtualDirectoryNode
         pending.Clear();
     }
 
-    /// <summary>With everything below.</summary>
+    /// <summary>Syncs this directory and everything under it.</summary>
     public void SyncTree()
     {
         Sync();
@@ -40,7 +40,7 @@ internal sealed class VirtualDirectoryNode
         {
             if (mode == CrashMode.Tear)
             {
-                // A journal keeps a prefix; a device or file system without one keeps any of the changes, each of them whole.
+                // A journaling file system keeps a prefix of the changes; others keep any subset. Each change is atomic.
                 bool isPrefix = random.Next(2) == 0;
                 int prefix = random.Next(pending.Count + 1);
                 for (int index = 0; index < pending.Count; index++)

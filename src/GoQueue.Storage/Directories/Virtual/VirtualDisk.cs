@@ -3,8 +3,8 @@ using GoQueue.Core;
 namespace GoQueue.Storage.Directories;
 
 /// <summary>
-/// A disk in memory that keeps apart what was written and what is durable, and misbehaves on order: it crashes at a counted operation, fails
-/// the n-th write, flush or read, fills up, flips bits. Everything random comes from the seed. Safe for concurrent use.
+/// An in-memory disk that distinguishes written from durable data and injects faults. It can crash at the nth operation, fail the nth
+/// write, flush or read, fill up and flip bits. All randomness comes from the seed. Thread-safe.
 /// </summary>
 public sealed class VirtualDisk(int seed = 0)
 {
@@ -23,7 +23,10 @@ public sealed class VirtualDisk(int seed = 0)
 
     public long Reads { get; private set; }
 
-    /// <summary>The operation in which <see cref="VirtualCrashException"/> is thrown; a flush then did nothing yet, others are done but not durable.</summary>
+    /// <summary>
+    /// The number of the operation that throws <see cref="VirtualCrashException"/>. A flush then has no effect; other operations are
+    /// applied but not durable.
+    /// </summary>
     public long? CrashAtOperation { get; set; }
 
     /// <summary>The flush or sync, by <see cref="Flushes"/>, that fails with <see cref="FlushFailedException"/>.</summary>
@@ -35,20 +38,20 @@ public sealed class VirtualDisk(int seed = 0)
     /// <summary>The read, by <see cref="Reads"/>, that fails with <see cref="IOException"/>.</summary>
     public long? FailRead { get; set; }
 
-    /// <summary>Bytes that all files together may have; beyond that <see cref="DiskFullException"/>.</summary>
+    /// <summary>The maximum total size of all files. Exceeding it throws <see cref="DiskFullException"/>.</summary>
     public long Capacity { get; set; } = long.MaxValue;
 
-    /// <summary>Files with this in their path are on a volume that is full.</summary>
+    /// <summary>Files whose path contains this text behave as if their volume were full.</summary>
     public string? FullVolume { get; set; }
 
-    /// <summary>The top directory as this boot sees it; taken again after a crash.</summary>
+    /// <summary>The root directory for the current boot. Get it again after a crash.</summary>
     public VirtualLogDirectory Root => new(this, root, "virtual:", boot);
 
     internal Lock Gate { get; } = new();
 
     internal long UsedBytes => root.UsedBytes();
 
-    /// <summary>Ends the boot: handles from before stop working, the given part of what was not durable is gone, and nothing is dirty any more.</summary>
+    /// <summary>Simulates a crash: invalidates all handles and discards unflushed data according to the mode.</summary>
     public void Crash(CrashMode mode)
     {
         lock (Gate)
@@ -68,7 +71,7 @@ public sealed class VirtualDisk(int seed = 0)
         }
     }
 
-    /// <summary>Counts an operation; true when the crash is due in it.</summary>
+    /// <summary>Counts an operation. Returns true if the disk should crash during it.</summary>
     internal bool Count(int handleBoot)
     {
         CheckBoot(handleBoot);

@@ -1,6 +1,6 @@
 namespace GoQueue.Storage.Directories;
 
-/// <summary>The content of a virtual file: what the process sees, what the device has, and which sectors differ because no flush came yet.</summary>
+/// <summary>A virtual file: its visible content, its durable content and its dirty sectors.</summary>
 internal sealed class VirtualFileNode
 {
     public const int SectorBytes = 512;
@@ -42,7 +42,7 @@ internal sealed class VirtualFileNode
         Length = length;
     }
 
-    /// <summary>Everything seen is on the device.</summary>
+    /// <summary>Makes the visible content durable.</summary>
     public void Flush()
     {
         foreach (long sector in dirty)
@@ -55,8 +55,8 @@ internal sealed class VirtualFileNode
     }
 
     /// <summary>
-    /// A flush that failed, as Linux does it: some sectors went out, and the others count as clean all the same, so that a later flush has
-    /// nothing to do and succeeds.
+    /// Simulates a failed fsync on Linux: some sectors are written and the rest are marked clean anyway, so a later flush succeeds without
+    /// writing them.
     /// </summary>
     public void FailFlush(Random random)
     {
@@ -118,7 +118,7 @@ internal sealed class VirtualFileNode
 
             if (whole < order.Length && random.Next(2) == 0)
             {
-                Store(order[whole], random.Next(SectorBytes)); // even a sector may be cut, on devices that promise nothing
+                Store(order[whole], random.Next(SectorBytes)); // Some disks do not even write a sector atomically.
             }
 
             return;

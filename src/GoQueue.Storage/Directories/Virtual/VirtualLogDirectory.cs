@@ -129,7 +129,7 @@ public sealed class VirtualLogDirectory : ILogDirectory
         }
     }
 
-    /// <summary>Flips one bit of a file, on the device and in what the process sees.</summary>
+    /// <summary>Flips one bit in both the durable and the visible content of a file.</summary>
     public void FlipBit(string name, long position, int bit)
     {
         lock (disk.Gate)

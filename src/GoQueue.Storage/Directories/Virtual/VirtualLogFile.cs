@@ -2,7 +2,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Storage.Directories;
 
-/// <summary>A handle on a virtual file. Like one of the operating system it outlives the file's name.</summary>
+/// <summary>A handle to a virtual file. Like an operating system handle, it stays valid after the file is deleted.</summary>
 internal sealed class VirtualLogFile(VirtualDisk disk, VirtualFileNode node, string path, int boot) : ILogFile
 {
     private bool isClosed;

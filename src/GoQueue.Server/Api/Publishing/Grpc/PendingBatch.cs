@@ -8,10 +8,10 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Server.Api.Publishing.Grpc;
 
-/// <summary>One batch of a publish stream, from the bytes of its request to those of its answer. Pooled.</summary>
+/// <summary>One batch of a publish stream, from request parsing to response serialization. Pooled.</summary>
 internal sealed class PendingBatch
 {
-    /// <summary>Longer names are cut: no topic has one of so many bytes, and the broker will say so.</summary>
+    /// <summary>Longer names are truncated. They remain invalid, so the broker still rejects them.</summary>
     private const int MaxTopicBytes = (TopicName.MaxLength + 1) * 4;
 
     private readonly byte[] topic = new byte[MaxTopicBytes];
@@ -29,12 +29,12 @@ internal sealed class PendingBatch
 
     public ulong CorrelationId { get; private set; }
 
-    /// <summary>UTF-8; empty: the topic of the request before.</summary>
+    /// <summary>The topic name in UTF-8; empty means the previous request's topic.</summary>
     public ReadOnlySpan<byte> Topic => topic.AsSpan(0, topicBytes);
 
     public int PartitionIndex { get; private set; }
 
-    /// <summary>As on the wire.</summary>
+    /// <summary>The raw protobuf value of acks.</summary>
     public int RequestedAcks { get; private set; }
 
     public Acks Acks { get; set; }
@@ -43,22 +43,22 @@ internal sealed class PendingBatch
 
     public PublishLine Line { get; set; } = null!;
 
-    /// <summary>The producer whose transaction the batch is a part of; none outside of transactions.</summary>
+    /// <summary>The producer ID of a transactional batch; otherwise none.</summary>
     public ProducerId Transaction =>
         batch is { Length: >= RecordBatchLayout.HeaderSize } bytes && new RecordBatchHeader(bytes.Span) is { IsTransactional: true } header ? header.ProducerId : ProducerId.None;
 
-    /// <summary>What it counts against the bound of the stream.</summary>
+    /// <summary>The size counted against the stream's in-flight limit.</summary>
     public int Bytes { get; private set; }
 
-    /// <summary>How long it was held back for a quota.</summary>
+    /// <summary>How long a quota delayed the batch.</summary>
     public int ThrottledMillis { get; set; }
 
-    /// <summary>It would have had to wait for too long.</summary>
+    /// <summary>The quota error, if the required delay was too long.</summary>
     public Error? Exceeded { get; set; }
 
     public PublishReceipt Receipt { get; set; }
 
-    /// <summary>Who leads the partition, for an answer that says that this node does not.</summary>
+    /// <summary>The leader hint for a not-leader response.</summary>
     public LeaderHint? Leader { get; set; }
 
     /// <summary>Set under the stream's lock, after the receipt.</summary>
@@ -66,7 +66,7 @@ internal sealed class PendingBatch
 
     public PendingBatch? Next { get; set; }
 
-    /// <summary>Takes over what the request says. False when the bytes are not a request.</summary>
+    /// <summary>Parses a request into this object. Returns false if it is malformed.</summary>
     public bool TryRead(in ReadOnlySequence<byte> message)
     {
         if (!PublishStreamRequestParser.TryParse(message, out PublishStreamRequestParser request))
@@ -81,12 +81,14 @@ internal sealed class PendingBatch
         topicBytes = (int)Math.Min(request.Topic.Length, MaxTopicBytes);
         request.Topic.Slice(0, topicBytes).CopyTo(topic);
         Bytes = (int)request.Batch.Length;
-        batch = SharedBuffer.Rent(Bytes); // the one copy: from the pipe into what the log will write
+        batch = SharedBuffer.Rent(Bytes); // the only copy: from the pipe to the buffer that the log writes
         request.Batch.CopyTo(batch.Span);
         return true;
     }
 
-    /// <summary>Hands the batch to the broker and waits without a task: the stream hears of the answer when it comes, which may be now.</summary>
+    /// <summary>
+    /// Submits the batch to the broker without allocating a task. The stream is notified on completion, possibly synchronously.
+    /// </summary>
     public void Publish(PublishStreamCall asking, IPartitionRequests partitions)
     {
         stream = asking;
@@ -95,7 +97,7 @@ internal sealed class PendingBatch
         WaitFor(partitions.PublishAsync(new PublishRequest(Partition, bytes, Acks) { KnownPartitions = knownPartitions }));
     }
 
-    /// <summary>Ready for another request, of whichever stream.</summary>
+    /// <summary>Resets the object for reuse by any stream.</summary>
     public void Reset()
     {
         batch?.Release();

@@ -1,8 +1,8 @@
 namespace GoQueue.Server.Api.Publishing.Grpc;
 
 /// <summary>
-/// The unanswered batches of one partition on one stream, in request order. Answers leave from the head only, so they come in that order however
-/// the broker's completions are scheduled. Guarded by the stream's lock.
+/// A FIFO queue of one partition's in-flight batches on a stream. Responses are taken only from the head, so they keep request order
+/// regardless of completion order. Guarded by the stream's lock.
 /// </summary>
 internal sealed class PublishLine
 {
@@ -11,10 +11,10 @@ internal sealed class PublishLine
 
     public bool IsEmpty => head is null;
 
-    /// <summary>In the list of lines that the writer will look at.</summary>
+    /// <summary>Whether the queue is in the writer's ready list.</summary>
     public bool IsReady { get; set; }
 
-    /// <summary>The oldest batch has its answer.</summary>
+    /// <summary>Whether the oldest batch has completed.</summary>
     public bool HasAnswer => head is { IsAnswered: true };
 
     public void Add(PendingBatch batch)
@@ -32,7 +32,7 @@ internal sealed class PublishLine
         tail = batch;
     }
 
-    /// <summary>Takes the oldest batch off if it has its answer.</summary>
+    /// <summary>Dequeues the oldest batch if it has completed.</summary>
     public PendingBatch? Take()
     {
         PendingBatch? batch = head;

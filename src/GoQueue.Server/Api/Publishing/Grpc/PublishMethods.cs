@@ -14,7 +14,10 @@ using Microsoft.Extensions.ObjectPool;
 
 namespace GoQueue.Server.Api.Publishing.Grpc;
 
-/// <summary><c>Publish</c> and <c>PublishStream</c>. What was read and what is answered are one object, which goes back to its pool once the answer is written.</summary>
+/// <summary>
+/// Implements <c>Publish</c> and <c>PublishStream</c>. One pooled object is both request and response, and returns to its pool after the
+/// response is written.
+/// </summary>
 internal sealed class PublishMethods(ITopicRequests topics, AccessGate gate, IPartitionRoutes partitions, IMetadataView metadata, GrpcLimits limits, CallWatchdog watchdog, QuotaGate quotas, CountRefusal count, TimeProvider time)
 {
     private const int PooledPublishes = 64;

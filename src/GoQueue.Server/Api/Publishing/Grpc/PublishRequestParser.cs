@@ -11,7 +11,7 @@ using GoQueue.Server.Protocols.Grpc.Wire;
 namespace GoQueue.Server.Api.Publishing.Grpc;
 
 /// <summary>
-/// A <c>goqueue.v1.PublishRequest</c>, read in place from one contiguous run of bytes. Reused from call to call; its lists keep their room.
+/// Parses a <c>goqueue.v1.PublishRequest</c> in place from a contiguous buffer. Reused across calls; its lists keep their capacity.
 /// </summary>
 internal sealed class PublishRequestParser
 {
@@ -25,15 +25,15 @@ internal sealed class PublishRequestParser
 
     public string Topic { get; private set; } = string.Empty;
 
-    /// <summary>Null: by key.</summary>
+    /// <summary>The target partition; null to partition by key.</summary>
     public int? Partition { get; private set; }
 
     public int Acks { get; private set; }
 
-    /// <summary>Null: in no transaction.</summary>
+    /// <summary>The transaction's producer identity; null if not transactional.</summary>
     public ProducerIdentity? Transaction { get; private set; }
 
-    /// <summary>False when the bytes are not a request. Stops at <paramref name="maxMessages"/> plus one.</summary>
+    /// <summary>Returns false for a malformed request. Stops after <paramref name="maxMessages"/> + 1 messages.</summary>
     public bool TryParse(in ReadOnlySequence<byte> request, int maxMessages)
     {
         Clear();
@@ -49,7 +49,7 @@ internal sealed class PublishRequestParser
         return true;
     }
 
-    /// <summary>Forgets everything, so that no buffer of a finished call stays reachable.</summary>
+    /// <summary>Clears all state, so that the finished call's buffers are not retained.</summary>
     public void Clear()
     {
         Messages.Clear();

@@ -10,7 +10,7 @@ namespace GoQueue.Server.Api.Publishing.Grpc;
 /// <summary>Writes a <c>goqueue.v1.PublishResponse</c> straight into the response.</summary>
 internal static class PublishResponseWriter
 {
-    /// <summary>The reason when every message was refused for the same one: then the call itself fails. Else null.</summary>
+    /// <summary>Returns the error if all messages failed with the same code, which fails the whole call. Otherwise returns null.</summary>
     public static Error? CommonRefusal(UnaryPublish publish)
     {
         Error first = ResultOf(publish, publish.Messages[0]).Error;
@@ -91,7 +91,7 @@ internal static class PublishResponseWriter
         writer.Int64(6, result.IsRepeat ? 1 : 0);
     }
 
-    /// <summary>The promise of the whole response is that of its weakest batch.</summary>
+    /// <summary>Returns the lowest durability among the batches, which the response reports.</summary>
     private static (int Replicas, bool IsFlushed) WeakestOf(UnaryPublish publish)
     {
         int replicas = int.MaxValue;

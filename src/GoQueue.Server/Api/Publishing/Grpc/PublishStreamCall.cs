@@ -13,13 +13,14 @@ using Grpc.Core;
 namespace GoQueue.Server.Api.Publishing.Grpc;
 
 /// <summary>
-/// One <c>PublishStream</c>. The reader takes requests and hands their batches to the broker without waiting for answers; the writer sends the
-/// answers, all that are there at once in one flush. What another node leads is not passed on: the answer names that node, and the client goes there.
-/// Bytes and batches without an answer are bounded: at the bound the reader stops, HTTP/2 flow control then stops the client.
+/// One <c>PublishStream</c> call. The reader submits batches to the broker without waiting; the writer sends all available responses in one
+/// flush. Batches for another leader are not forwarded; the response redirects the client. At the in-flight byte or batch limit, the reader
+/// pauses and HTTP/2 flow control applies backpressure.
 /// </summary>
 /// <remarks>
-/// Reader and writer are two loops that meet in the lines, under <c>gate</c>. A batch that was handed over is not taken back: when the call ends
-/// early its answer is dropped, its fate is the broker's. When reading ends for any other reason than that, what was taken is answered first.
+/// The reader and writer loops share the per-partition queues, guarded by <c>gate</c>. A submitted batch cannot be withdrawn: if the call
+/// is aborted, its response is dropped and the broker may still store it. If reading ends for any other reason, all accepted batches get
+/// responses first.
 /// </remarks>
 internal sealed class PublishStreamCall(AnswerStream<PendingBatch> answers, ITopicRequests topics, StreamAccess access, IPartitionRoutes partitions, QuotaGate quotas, HttpContext http, GrpcLimits limits)
 {
@@ -40,8 +41,8 @@ internal sealed class PublishStreamCall(AnswerStream<PendingBatch> answers, ITop
     private bool hasReadAll;
     private volatile bool isFull;
 
-    /// <param name="requests">What the client sends; it ends when the node stops.</param>
-    /// <param name="cancellationToken">Cancelled when nobody waits for answers any more.</param>
+    /// <param name="requests">The request stream. It ends when the node stops.</param>
+    /// <param name="cancellationToken">Cancelled when the client no longer waits for responses.</param>
     public async Task RunAsync(IAsyncStreamReader<PendingBatch> requests, CancellationToken cancellationToken)
     {
         await answers.StartAsync([]);
@@ -71,7 +72,7 @@ internal sealed class PublishStreamCall(AnswerStream<PendingBatch> answers, ITop
         }
     }
 
-    /// <summary>A batch has its answer. From any thread, also from inside <c>PublishAsync</c>.</summary>
+    /// <summary>Completes a batch. Thread-safe, and may be called from within <c>PublishAsync</c>.</summary>
     public void Answer(PendingBatch batch, in PublishReceipt receipt)
     {
         share.Leave(batch.Bytes);
@@ -81,7 +82,7 @@ internal sealed class PublishStreamCall(AnswerStream<PendingBatch> answers, ITop
             batch.IsAnswered = true;
             if (!batch.Line.HasAnswer || batch.Line.IsReady)
             {
-                return; // an older one of the line is missing, or the writer comes by anyway
+                return; // an earlier batch is pending, or the queue is already in the ready list
             }
 
             batch.Line.IsReady = true;
@@ -91,7 +92,9 @@ internal sealed class PublishStreamCall(AnswerStream<PendingBatch> answers, ITop
         answersCame.Set();
     }
 
-    /// <summary>Ends the call with this: the broker threw, which it does not do for anything a client sends, or the client takes no answers.</summary>
+    /// <summary>
+    /// Fails the call, because the broker threw (which client input never causes) or the client stopped reading responses.
+    /// </summary>
     public void Fail(Exception thrown)
     {
         lock (gate)
@@ -124,7 +127,7 @@ internal sealed class PublishStreamCall(AnswerStream<PendingBatch> answers, ITop
         }
     }
 
-    /// <summary>The stream stands still meanwhile, and flow control stops the client.</summary>
+    /// <summary>Applies quota delays. The stream is not read meanwhile, so flow control blocks the client.</summary>
     private async ValueTask HoldBackAsync(PendingBatch request, CancellationToken cancellationToken)
     {
         Result<int> requests = await quotas.WaitAsync(http, QuotaResource.RequestRate, 1, cancellationToken);
@@ -133,7 +136,7 @@ internal sealed class PublishStreamCall(AnswerStream<PendingBatch> answers, ITop
         request.Exceeded = bytes.IsOk ? null : bytes.Error;
     }
 
-    /// <summary>Whatever is wrong with the request is answered by a response of its own.</summary>
+    /// <summary>Validates and submits a request. An invalid request gets its own error response.</summary>
     private void Take(PendingBatch request)
     {
         Error? refusal = streamTopics.Find(request.Topic, request.PartitionIndex, out StreamTarget target) ?? access.RefuseTransaction(request.Transaction) ?? request.Exceeded;
@@ -166,12 +169,12 @@ internal sealed class PublishStreamCall(AnswerStream<PendingBatch> answers, ITop
         }
         catch (Exception thrown)
         {
-            share.Leave(request.Bytes); // it has no answer
+            share.Leave(request.Bytes); // the batch will never complete
             Fail(thrown);
         }
     }
 
-    /// <summary>Never fails: what goes wrong here ends the reader too.</summary>
+    /// <summary>The writer loop. Never throws; a failure also stops the reader.</summary>
     private async Task WriteAsync(CancellationToken cancellationToken)
     {
         try
@@ -194,7 +197,7 @@ internal sealed class PublishStreamCall(AnswerStream<PendingBatch> answers, ITop
         }
     }
 
-    /// <summary>Moves what can be answered into <c>sending</c>. True when nothing will come after it.</summary>
+    /// <summary>Moves completed batches into <c>sending</c>. Returns true if they are the last ones.</summary>
     private bool TakeAnswers()
     {
         lock (gate)
@@ -213,7 +216,7 @@ internal sealed class PublishStreamCall(AnswerStream<PendingBatch> answers, ITop
         }
     }
 
-    /// <summary>Writes the answers at hand, and makes room for as many requests.</summary>
+    /// <summary>Writes the pending responses and releases their in-flight capacity.</summary>
     private void Send()
     {
         long bytes = 0;
@@ -221,7 +224,7 @@ internal sealed class PublishStreamCall(AnswerStream<PendingBatch> answers, ITop
         {
             bytes += batch.Bytes;
             batch.Leader = batch.Receipt.Error.Code == ErrorCode.NotLeader ? partitions.LeaderOf(batch.Partition) : null;
-            answers.Write(batch); // which gives it back to its pool
+            answers.Write(batch); // also returns the batch to its pool
         }
 
         lock (gate)

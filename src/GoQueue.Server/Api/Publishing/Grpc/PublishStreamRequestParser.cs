@@ -13,7 +13,7 @@ internal ref struct PublishStreamRequestParser
     public ReadOnlySequence<byte> Batch;
     public int KnownPartitions;
 
-    /// <summary>False when the bytes are not a request.</summary>
+    /// <summary>Returns false for a malformed request.</summary>
     public static bool TryParse(in ReadOnlySequence<byte> message, out PublishStreamRequestParser request)
     {
         request = default;

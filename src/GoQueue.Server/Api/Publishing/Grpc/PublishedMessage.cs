@@ -3,7 +3,7 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Server.Api.Publishing.Grpc;
 
-/// <summary>One message of a unary publish: views of the request's bytes, then where it went or why it was refused.</summary>
+/// <summary>One message of a unary publish: slices of the request buffer, and later its destination or error.</summary>
 internal struct PublishedMessage
 {
     public ReadOnlyMemory<byte> Key;
@@ -16,7 +16,9 @@ internal struct PublishedMessage
     public int FirstHeader;
     public int HeaderCount;
 
-    /// <summary>Partition, how many the topic had when the key was there, and the position in the list of batches and inside the batch.</summary>
+    /// <summary>
+    /// The destination: the partition, the partition count used for routing, the batch index and the index within the batch.
+    /// </summary>
     public int Partition;
     public int KnownPartitions;
     public int Batch;

@@ -9,19 +9,19 @@ using GoQueue.Server.Protocols.Routing;
 namespace GoQueue.Server.Api.Publishing.Grpc;
 
 /// <summary>
-/// From the topic and partition of a request to the partition and its line, cheap for a topic seen before: a comparison with the last name, or one
-/// look-up. The topic itself is asked for each batch, so a topic that was deleted or made again is noticed at once.
+/// Resolves a request's topic and partition to the partition's queue. A known name costs one comparison with the previous name, or one
+/// lookup. The topic metadata is read for each batch, so deletion or re-creation is detected immediately.
 /// </summary>
 internal sealed class StreamTopics(ITopicRequests topics, StreamAccess access)
 {
-    /// <summary>Names remembered by one stream; beyond it the stream forgets them all and learns anew.</summary>
+    /// <summary>The capacity of a stream's name cache. The cache is cleared when it is full.</summary>
     private const int MaxNames = 1024;
 
     private readonly Dictionary<string, StreamTopic> byName = new(StringComparer.Ordinal);
     private StreamTopic? current;
 
     /// <summary>Codes: InvalidArgument, Unauthenticated, PermissionDenied, InvalidTopicName, UnknownTopic, UnknownPartition.</summary>
-    /// <param name="name">UTF-8; empty means the topic of the request before.</param>
+    /// <param name="name">The topic name in UTF-8; empty means the previous request's topic.</param>
     public Error? Find(ReadOnlySpan<byte> name, int partition, out StreamTarget target)
     {
         target = default;
@@ -74,11 +74,11 @@ internal sealed class StreamTopics(ITopicRequests topics, StreamAccess access)
         return added;
     }
 
-    /// <param name="name">In the cluster.</param>
-    /// <param name="utf8">As the stream calls it.</param>
+    /// <param name="name">The internal name.</param>
+    /// <param name="utf8">The name as the client sent it.</param>
     private sealed class StreamTopic(string name, byte[] utf8)
     {
-        /// <summary>The rules under which the stream may publish to it.</summary>
+        /// <summary>The policy under which the stream was authorized to publish to the topic.</summary>
         public AccessPolicy? Decided;
 
         private TopicImage? image;
@@ -92,7 +92,7 @@ internal sealed class StreamTopics(ITopicRequests topics, StreamAccess access)
         {
             if (!ReferenceEquals(image, now))
             {
-                // A topic made again under the same name has other partitions; a changed one keeps its lines.
+                // A re-created topic has new partitions. An altered topic keeps its queues.
                 PublishLine?[] kept = image?.Id == now.Id ? lines : [];
                 lines = new PublishLine?[now.Partitions.Count];
                 kept.AsSpan(0, Math.Min(kept.Length, lines.Length)).CopyTo(lines);
@@ -104,5 +104,5 @@ internal sealed class StreamTopics(ITopicRequests topics, StreamAccess access)
     }
 }
 
-/// <summary>Where a batch of a stream goes.</summary>
+/// <summary>The destination of a streamed batch.</summary>
 internal readonly record struct StreamTarget(TopicPartition Partition, PublishLine Line);

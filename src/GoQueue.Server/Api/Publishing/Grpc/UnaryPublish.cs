@@ -15,13 +15,14 @@ using GoQueue.Server.Protocols.Routing;
 namespace GoQueue.Server.Api.Publishing.Grpc;
 
 /// <summary>
-/// One unary publish: takes the request, parses it, packs its messages into batches (one per partition, more where the lane changes or the batch is full),
-/// publishes them all, then answers for each message. Reused from call to call, so a publish of one message allocates next to nothing.
+/// Handles one unary publish: parses the request, packs the messages into batches, publishes them and returns a result per message. Each
+/// partition gets one batch, or more if the priority changes or a batch fills up. Reused across calls, so a single-message publish barely
+/// allocates.
 /// </summary>
 /// <remarks>Messages of one partition are stored in the order of the request.</remarks>
 internal sealed class UnaryPublish : IDisposable
 {
-    private const int KnownBits = 14; // for the most partitions that a topic can have
+    private const int KnownBits = 14; // enough bits for the maximum partition count
 
     private readonly PublishRequestParser request = new();
     private readonly RecordBatchBuilder builder = new();
@@ -36,10 +37,10 @@ internal sealed class UnaryPublish : IDisposable
 
     public Acks Acks { get; private set; }
 
-    /// <summary>Of the message that asks for it.</summary>
+    /// <summary>The size of the serialized request.</summary>
     public int RequestBytes => messageBytes;
 
-    /// <summary>Messages that no partition gets to see, because they fit into no batch.</summary>
+    /// <summary>The number of messages rejected before reaching a partition because they exceed the batch size.</summary>
     public int TooLarge { get; private set; }
 
     /// <summary>Copies the request, whose bytes belong to the transport.</summary>
@@ -50,9 +51,9 @@ internal sealed class UnaryPublish : IDisposable
         request.CopyTo(message);
     }
 
-    /// <summary>Parses and packs: the batches are ready to be sent, or the request is refused as a whole.</summary>
-    /// <param name="access">What the caller may do; null when everybody may.</param>
-    /// <param name="keylessPartition">Where messages without a key go, before the division by the number of partitions.</param>
+    /// <summary>Parses the request and builds the batches. Returns an error if the whole request is rejected.</summary>
+    /// <param name="access">The caller's authorization; null allows everything.</param>
+    /// <param name="keylessPartition">Selects the partition of keyless messages, modulo the partition count.</param>
     public Error? Prepare(ITopicRequests topics, StreamAccess? access, GrpcLimits limits, uint keylessPartition, UnixMillis now)
     {
         if (!request.TryParse(new ReadOnlySequence<byte>(message, 0, messageBytes), limits.MaxPublishMessages))
@@ -102,11 +103,13 @@ internal sealed class UnaryPublish : IDisposable
         return null;
     }
 
-    /// <summary>Messages get the time when they are stored, whatever they came with.</summary>
+    /// <summary>Whether the leader replaces message timestamps with the append time.</summary>
     public bool IsDatedByLeader { get; private set; }
 
-    /// <summary>Hands all batches over, in order.</summary>
-    /// <param name="mayBeLeft">The call has a deadline, so answers may come when nobody waits: they become tasks, which may be left alone.</param>
+    /// <summary>Submits all batches in order.</summary>
+    /// <param name="mayBeLeft">
+    /// The call has a deadline, so results may never be awaited. They are converted to tasks, which can be abandoned safely.
+    /// </param>
     public void Send(IPartitionRoutes partitions, bool mayBeLeft)
     {
         Span<PublishedBatch> all = CollectionsMarshal.AsSpan(batches);
@@ -114,8 +117,8 @@ internal sealed class UnaryPublish : IDisposable
         for (int i = 0; i < all.Length; i++)
         {
             ref PublishedBatch batch = ref all[i];
-            SharedBuffer bytes = batch.Bytes!.Retain(); // ours stays until the answer: the messages may have to go elsewhere
-            bool isLast = i + 1 == all.Length || all[i + 1].Partition != batch.Partition; // they stand in order of their partitions
+            SharedBuffer bytes = batch.Bytes!.Retain(); // keep a reference until completion, in case of rerouting
+            bool isLast = i + 1 == all.Length || all[i + 1].Partition != batch.Partition; // batches are sorted by partition
             bool isOnly = isLast && (i == 0 || all[i - 1].Partition != batch.Partition);
             PublishRequest request = new(batch.Partition, bytes, Acks) { KnownPartitions = batch.KnownPartitions };
             ValueTask<PublishReceipt> answer = isOnly ? partitions.PublishAsync(request) : new((runs ??= new PublishRuns(partitions)).PublishAsync(request, isLast));
@@ -123,7 +126,7 @@ internal sealed class UnaryPublish : IDisposable
         }
     }
 
-    /// <summary>Waits for the answers. After a cancellation the batches go their way without us.</summary>
+    /// <summary>Waits for the results. Cancellation does not stop the submitted batches.</summary>
     public async ValueTask ReceiveAsync(MovedMessages moved, CancellationToken cancellationToken)
     {
         for (int i = 0; i < batches.Count; i++)
@@ -136,7 +139,7 @@ internal sealed class UnaryPublish : IDisposable
         }
     }
 
-    /// <summary>Ready for the next call.</summary>
+    /// <summary>Resets the object for the next call.</summary>
     public void Reset()
     {
         foreach (PublishedBatch batch in batches)
@@ -156,7 +159,9 @@ internal sealed class UnaryPublish : IDisposable
         builder.Dispose();
     }
 
-    /// <summary>Message numbers by partition and by what is known of it, in request order inside each: the number in the low half of each entry.</summary>
+    /// <summary>
+    /// Sorts the messages by partition, known partition count and request order. The low 32 bits of each entry are the message index.
+    /// </summary>
     private ReadOnlySpan<long> Order(TopicImage topic, int keyless, UnixMillis now)
     {
         Span<PublishedMessage> messages = CollectionsMarshal.AsSpan(request.Messages);
@@ -173,7 +178,7 @@ internal sealed class UnaryPublish : IDisposable
             ref PublishedMessage message = ref messages[i];
             message.Partition = request.Partition ?? (message.HasKey ? topic.PartitionOf(message.Key.Span).Value : message.Id.IsEmpty ? keyless : topic.PartitionOf(message.Id.Span).Value);
             message.KnownPartitions = request.Partition is null ? topic.Partitions.Count : 0;
-            if (mayRepeat) // all of them, with an id or without: they stay in order
+            if (mayRepeat) // includes messages without an ID, to preserve order
             {
                 (PartitionIndex first, message.KnownPartitions) = EarlierPlaces.FirstOf(topic, new PartitionIndex(message.Partition), window, now);
                 message.Partition = first.Value;
@@ -291,10 +296,10 @@ internal struct PublishedBatch
 {
     public TopicPartition Partition;
 
-    /// <summary>Of the topic when the keys were there; 0 when the request names the partition.</summary>
+    /// <summary>The partition count used to route the keys; 0 if the request names the partition.</summary>
     public int KnownPartitions;
 
-    /// <summary>Ours; the broker has a reference of its own.</summary>
+    /// <summary>This call's reference to the batch. The broker holds its own.</summary>
     public SharedBuffer? Bytes;
 
     public ValueTask<PublishReceipt> Answer;

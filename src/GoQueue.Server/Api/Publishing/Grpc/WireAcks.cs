@@ -6,7 +6,7 @@ namespace GoQueue.Server.Api.Publishing.Grpc;
 /// <summary>The <c>goqueue.v1.Acks</c> numbers, where 0 means the default, all.</summary>
 internal static class WireAcks
 {
-    /// <summary>False for a number that has no name.</summary>
+    /// <summary>Returns false for an undefined enum value.</summary>
     public static bool TryParse(int wire, out Acks acks)
     {
         acks = wire == (int)V1.Acks.Unspecified ? Acks.All : (Acks)(wire - 1);

@@ -2,7 +2,7 @@ using GoQueue.Broker.Operations;
 
 namespace GoQueue.Server.Api.Publishing.Rest;
 
-/// <summary>The acknowledgements as the query names them.</summary>
+/// <summary>Converts acks levels to and from their query parameter values.</summary>
 internal static class AcksNames
 {
     public static string Of(Acks acks) => acks switch

@@ -15,7 +15,7 @@ namespace GoQueue.Server.Api.Publishing.Rest;
 /// </summary>
 internal sealed class BatchAssembly(TopicImage topic, KeylessSpread spread, int maxMessages, int? keyless = null, string? idempotencyKey = null, ProducerIdentity? producer = null) : IDisposable
 {
-    /// <summary>So many bytes of delayed messages go into one record of the log, and one more message.</summary>
+    /// <summary>The size limit for the delayed messages in one log record. The last message may exceed it.</summary>
     private const long MaxDelayedBytes = 256 << 10;
 
     private readonly Dictionary<(int Partition, int? Known), OpenBatch> open = [];
@@ -26,18 +26,20 @@ internal sealed class BatchAssembly(TopicImage topic, KeylessSpread spread, int 
     private UnixMillis delaysFrom;
     private bool isPinned;
 
-    /// <summary>In the order in which they are to be published.</summary>
+    /// <summary>The batches in publish order.</summary>
     public IReadOnlyList<SealedBatch> Batches => batches;
 
-    /// <summary>Partitions of the topic when its keys chose among them; 0 when the request names partitions, or counts its messages for each.</summary>
+    /// <summary>
+    /// The partition count used to route the keys; 0 if the request names partitions or uses per-partition sequence numbers.
+    /// </summary>
     public int KnownPartitions => isPinned || producer is not null ? 0 : topic.Partitions.Count;
 
-    /// <summary>For each message of the request its batch, its place there, and when it is to be delivered if that is later.</summary>
+    /// <summary>For each message: its batch, its index in that batch, and its delivery time if delayed.</summary>
     public IReadOnlyList<(int Batch, int Delta, UnixMillis? DeliverAt)> Places => places;
 
     /// <summary>Reads <c>{"messages":[...]}</c>.</summary>
     /// <param name="body">The JSON.</param>
-    /// <param name="parser">Of this request.</param>
+    /// <param name="parser">The parser for this request.</param>
     /// <param name="now">The timestamp of messages that have none.</param>
     /// <param name="delaysFrom">The time from which delays count.</param>
     public Error? Read(ReadOnlySpan<byte> body, MessageParser parser, UnixMillis now, UnixMillis delaysFrom)
@@ -86,7 +88,7 @@ internal sealed class BatchAssembly(TopicImage topic, KeylessSpread spread, int 
         }
     }
 
-    /// <summary>Hands the batch at this place over: its reference now belongs to whoever asked.</summary>
+    /// <summary>Returns the batch at an index and transfers ownership to the caller.</summary>
     public SharedBuffer Take(int index)
     {
         SharedBuffer batch = batches[index].Batch ?? throw new InvariantViolationException("a batch is handed over once");
@@ -132,7 +134,7 @@ internal sealed class BatchAssembly(TopicImage topic, KeylessSpread spread, int 
 
     private void Place(in ParsedMessage message, ReadOnlySpan<byte> body, MessageParser parser, UnixMillis now)
     {
-        // Messages without a key stay together: one turn of the spread for each request makes fewer and larger batches.
+        // All keyless messages of a request go to one partition, which produces fewer and larger batches.
         keylessPartition = keylessPartition < 0 ? spread.Next(topic) : keylessPartition;
         (int Partition, int? Known) target = (spread.Choose(topic, message, body, parser.Arena, keylessPartition), null);
         if (message.DeliverAt(delaysFrom) is { } deliverAt)
@@ -144,7 +146,7 @@ internal sealed class BatchAssembly(TopicImage topic, KeylessSpread spread, int 
         if (message.Partition is null && producer is null
             && EarlierPlaces.FirstOf(topic, new PartitionIndex(target.Partition), TimeSpan.FromMilliseconds(topic.Settings.DeduplicationWindowMillis), now) is var (first, known) && first.Value != target.Partition)
         {
-            target = (first.Value, known); // all of them, with an id or without: they stay in order
+            target = (first.Value, known); // includes messages without an ID, to preserve order
         }
 
         if (!open.TryGetValue(target, out OpenBatch batch))
@@ -176,12 +178,12 @@ internal sealed class BatchAssembly(TopicImage topic, KeylessSpread spread, int 
         places.Add((batch.Index, batch.Builder.Count - 1, null));
     }
 
-    /// <summary>A delayed message is a batch of its own; those of one partition are handed over together.</summary>
+    /// <summary>Adds a delayed message as a single-record batch. The delayed messages of a partition are submitted together.</summary>
     private void PlaceLater(int partition, UnixMillis deliverAt, in ParsedMessage message, ReadOnlySpan<byte> body, MessageParser parser, UnixMillis now)
     {
         IdHash id = DelayedIds.Of(message, body, parser.Arena, topic, producer, places.Count);
         (int Partition, int Known) target = (partition, message.Partition is null ? topic.Partitions.Count : 0);
-        bool isAlone = message.ScheduleKey is not null && !id.IsNone; // a repeat must not replace anything
+        bool isAlone = message.ScheduleKey is not null && !id.IsNone; // a duplicate must not replace a message
         if (isAlone || !openDelays.TryGetValue(target, out OpenDelays delays) || delays.Messages.Sum(static one => (long)one.Batch.Length) > MaxDelayedBytes)
         {
             delays = new OpenDelays([], batches.Count);
@@ -207,7 +209,7 @@ internal sealed class BatchAssembly(TopicImage topic, KeylessSpread spread, int 
     private RequestRefusedException TooLarge() =>
         new(ErrorCode.MessageTooLarge, $"it exceeds the limit of {topic.Settings.MaxMessageBytes} bytes of topic {topic.Name}");
 
-    /// <summary>Takes the next place in the order of publishing; the bytes come when it is sealed.</summary>
+    /// <summary>Opens a batch and reserves its position in the publish order. Sealing fills in the bytes.</summary>
     private OpenBatch Start(RecordBatchBuilder builder, (int Partition, int? Known) target, PriorityLane lane)
     {
         builder.Reset(lane: lane);
@@ -232,12 +234,12 @@ internal sealed class BatchAssembly(TopicImage topic, KeylessSpread spread, int 
     private readonly record struct OpenDelays(List<DelayedMessage> Messages, int Index);
 }
 
-/// <summary>One record batch of the request; the bytes are there from sealing to handing over.</summary>
+/// <summary>One record batch of the request. It holds the bytes from sealing until submission.</summary>
 internal readonly record struct SealedBatch(int Partition, SharedBuffer? Batch)
 {
-    /// <summary>Partitions of the topic when its keys were there; null: as for the whole request.</summary>
+    /// <summary>The partition count used to route this batch; null uses the request's count.</summary>
     public int? KnownPartitions { get; init; }
 
-    /// <summary>Instead of a batch: messages to be delivered later.</summary>
+    /// <summary>Delayed messages, set instead of a batch.</summary>
     public IReadOnlyList<DelayedMessage>? Delayed { get; init; }
 }

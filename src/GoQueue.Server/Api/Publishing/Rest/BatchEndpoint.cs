@@ -15,8 +15,8 @@ using Microsoft.Extensions.ObjectPool;
 namespace GoQueue.Server.Api.Publishing.Rest;
 
 /// <summary>
-/// <c>POST /v1/topics/{topic}/batch</c>: many messages, one answer for each. 200 when all were stored, 207 when some were; when none was,
-/// the problem of the first.
+/// <c>POST /v1/topics/{topic}/batch</c>: publishes many messages, with one result each. Returns 200 if all were stored, 207 if some were,
+/// and the first error if none was.
 /// </summary>
 internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, KeylessSpread spread, ObjectPool<PublishScratch> scratches)
 {
@@ -72,7 +72,7 @@ internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, Keyles
 
     private async Task<PublishReceipt[]> PublishAsync(HttpContext context, BatchAssembly assembly, TopicImage topic, PublishQuery publish)
     {
-        // Several partitions flush side by side; one partition stores its batches in this order.
+        // Partitions fsync concurrently; each partition stores its batches in this order.
         Task<PublishReceipt>[] publishing = new Task<PublishReceipt>[assembly.Batches.Count];
         PublishRequest[] requests = new PublishRequest[publishing.Length];
         PublishRuns runs = new(rest.Partitions);
@@ -167,7 +167,7 @@ internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, Keyles
         json.WriteEndArray();
         json.WriteNumber("failed"u8, failed);
 
-        // What holds for every stored message: the weakest of the receipts.
+        // Report the lowest durability among the stored batches.
         PublishReceipt[] stored = Array.FindAll(receipts, receipt => receipt.IsOk);
         DurabilityJson.Write(json, publish.Acks, stored.Min(receipt => receipt.Replicas), Array.TrueForAll(stored, receipt => receipt.Flushed));
         json.WriteEndObject();

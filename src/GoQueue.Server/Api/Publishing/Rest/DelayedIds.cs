@@ -8,15 +8,16 @@ using GoQueue.Server.Protocols.Rest.Json;
 namespace GoQueue.Server.Api.Publishing.Rest;
 
 /// <summary>
-/// What a repeat of a delayed message is recognised by: its id, or the producer and number of its request. Such a message joins no sequence of its producer, which is that of the log; so the pair is remembered as an id is.
+/// Computes a delayed message's deduplication key: its message ID, or its producer and request number. Delayed messages are outside the
+/// producer's sequence in the log, so that pair is tracked like a message ID.
 /// </summary>
 internal static class DelayedIds
 {
-    /// <summary>No id that somebody gave a message begins with it, because those are UTF-8.</summary>
+    /// <summary>A prefix that cannot collide with client-assigned IDs, which are UTF-8.</summary>
     private const byte OfProducer = 0xFF;
 
-    /// <param name="index">Place of the message in its request.</param>
-    /// <exception cref="RequestRefusedException">The topic does not remember ids, and a producer relies on them.</exception>
+    /// <param name="index">The index of the message in its request.</param>
+    /// <exception cref="RequestRefusedException">The request has a producer, but the topic has no deduplication window.</exception>
     public static IdHash Of(in ParsedMessage message, ReadOnlySpan<byte> body, ByteArena arena, TopicImage topic, ProducerIdentity? producer, int index)
     {
         if (message.Id is { } own)

@@ -14,12 +14,15 @@ internal static class DeliveryTimes
     /// <summary>The end of the year 9999.</summary>
     public static readonly UnixMillis Latest = new(DateTimeOffset.MaxValue.ToUnixTimeMilliseconds());
 
-    /// <summary>What is wrong with a time that a message is to be delivered at, or null. Without a zone it could be hours away from what was meant. A leap second is the second behind it.</summary>
+    /// <summary>
+    /// Parses a delivery time and returns an error message, or null. A time zone is required, because a guess could be hours off. A leap
+    /// second maps to the following second.
+    /// </summary>
     public static string? WhyNotInstant(string text, out UnixMillis time) =>
         TimeParser.Parse(text, out time)
         ?? (TimeParser.LacksZone(text) ? "is a time without a zone; append Z for UTC, or an offset such as +01:00" : null);
 
-    /// <summary>The reader stands on the name of one of the three.</summary>
+    /// <summary>Reads <c>delay</c>, <c>delayMs</c> or <c>deliverAt</c>. The reader must be on the property name.</summary>
     public static void Read(ref Utf8JsonReader reader, ref ParsedMessage message)
     {
         bool isText = reader.ValueTextEquals("delay"u8);
@@ -36,7 +39,7 @@ internal static class DeliveryTimes
             : throw RequestRefusedException.Malformed("delayMs is not a number of milliseconds of 0 or more");
     }
 
-    /// <summary>Nothing for a message that is not delayed.</summary>
+    /// <summary>Writes <c>deliverAt</c> if the message is delayed.</summary>
     public static void Write(Utf8JsonWriter json, UnixMillis? deliverAt)
     {
         if (deliverAt is { } time)

@@ -3,7 +3,7 @@ using GoQueue.Broker.Operations;
 
 namespace GoQueue.Server.Api.Publishing.Rest;
 
-/// <summary>What an answer promises: <c>"durability":{"acks","replicas","flushed"}</c>.</summary>
+/// <summary>Writes the <c>"durability":{"acks","replicas","flushed"}</c> member of a publish response.</summary>
 internal static class DurabilityJson
 {
     public static void Write(Utf8JsonWriter json, Acks acks, int replicas, bool flushed)

@@ -6,12 +6,14 @@ using Microsoft.Extensions.Primitives;
 
 namespace GoQueue.Server.Api.Publishing.Rest;
 
-/// <summary>The header <c>Idempotency-Key</c>: the id of the one message of a request, or what the ids of several begin with. In quotes or without.</summary>
+/// <summary>
+/// Handles the optionally quoted <c>Idempotency-Key</c> header: the ID of a single message, or the ID prefix for a batch.
+/// </summary>
 internal static class IdempotencyKey
 {
     private const string Name = "Idempotency-Key";
 
-    /// <summary>Null without the header.</summary>
+    /// <summary>Returns the key, or null if the header is absent.</summary>
     public static Result<string?> Read(HttpRequest request)
     {
         if (!request.Headers.TryGetValue(Name, out StringValues values))
@@ -26,9 +28,9 @@ internal static class IdempotencyKey
             : key;
     }
 
-    /// <summary>Gives a message its id.</summary>
-    /// <param name="index">Its place in a request for several messages; null in one for a single message.</param>
-    /// <exception cref="RequestRefusedException">It has another one.</exception>
+    /// <summary>Sets a message's ID from the key.</summary>
+    /// <param name="index">The message's index in a batch request; null for a single publish.</param>
+    /// <exception cref="RequestRefusedException">The message already has a different ID.</exception>
     public static void Apply(string key, int? index, ref ParsedMessage message, ReadOnlySpan<byte> body, ByteArena arena)
     {
         string id = index is null ? key : $"{key}/{index}";

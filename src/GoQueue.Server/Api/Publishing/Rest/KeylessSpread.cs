@@ -5,12 +5,12 @@ using GoQueue.Server.Protocols.Rest.Json;
 
 namespace GoQueue.Server.Api.Publishing.Rest;
 
-/// <summary>Chooses partitions: the one asked for, the one that holds the key, or the id of a message without a key, and for messages with neither one after the other.</summary>
+/// <summary>Chooses a message's partition: the explicit partition, else by key, else by message ID, else round-robin.</summary>
 internal sealed class KeylessSpread
 {
     private uint turn;
 
-    /// <summary>The partition whose turn it is.</summary>
+    /// <summary>Returns the next round-robin partition.</summary>
     public int Next(TopicImage topic) => (int)(Interlocked.Increment(ref turn) % (uint)topic.Partitions.Count);
 
     /// <exception cref="RequestRefusedException">The topic has no such partition.</exception>
@@ -22,7 +22,7 @@ internal sealed class KeylessSpread
         }
 
         return message.Key is { } key ? topic.PartitionOf(key.Of(body, arena)).Value
-            : message.ScheduleKey is { } scheduleKey ? topic.PartitionOf(scheduleKey).Value // where the one that it replaces is
+            : message.ScheduleKey is { } scheduleKey ? topic.PartitionOf(scheduleKey).Value // the partition of the replaced message
             : message.Id is { } id ? topic.PartitionOf(id.Of(body, arena)).Value
             : keyless ?? Next(topic);
     }

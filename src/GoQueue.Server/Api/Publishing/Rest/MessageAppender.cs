@@ -6,7 +6,7 @@ namespace GoQueue.Server.Api.Publishing.Rest;
 /// <summary>Puts a parsed message into a batch.</summary>
 internal static class MessageAppender
 {
-    /// <summary>False when the batch has no room for it.</summary>
+    /// <summary>Returns false if the message does not fit into the batch.</summary>
     public static bool TryAppend(RecordBatchBuilder builder, in ParsedMessage message, MessageParser parser, ReadOnlySpan<byte> body, UnixMillis now, int maxBatchBytes) =>
         builder.TryAppend(
             now,

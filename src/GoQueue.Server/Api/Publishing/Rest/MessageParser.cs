@@ -7,8 +7,8 @@ using GoQueue.Server.Protocols.Rest.Json;
 namespace GoQueue.Server.Api.Publishing.Rest;
 
 /// <summary>
-/// Reads messages as JSON without an object for each: fields become ranges of the body, and what had to be unescaped or decoded lies in the
-/// arena. Reused from request to request; one request at a time.
+/// Parses JSON messages without allocating an object for each. Fields are ranges in the body, or in the arena if they needed unescaping or
+/// decoding. Reused across requests; not thread-safe.
 /// </summary>
 internal sealed class MessageParser : IDisposable
 {
@@ -33,9 +33,9 @@ internal sealed class MessageParser : IDisposable
     /// <summary>Headers of the message read last.</summary>
     public ReadOnlySpan<RecordHeader> Headers => CollectionsMarshal.AsSpan(headers);
 
-    /// <summary>Reads one message; the reader stands on its first token and ends on its last. Arena and headers start anew.</summary>
-    /// <param name="transaction">Takes what a message of a transaction has besides; else that is not known here.</param>
-    /// <exception cref="RequestRefusedException">The message is not what it must be.</exception>
+    /// <summary>Reads one message, from its first token to its last. Resets the arena and the headers.</summary>
+    /// <param name="transaction">Receives the extra fields of a transactional message. If null, they are unknown fields.</param>
+    /// <exception cref="RequestRefusedException">The message is invalid.</exception>
     public ParsedMessage Read(ref Utf8JsonReader reader, ReadOnlySpan<byte> body, NamedTransaction? transaction = null)
     {
         Clear();
@@ -241,7 +241,7 @@ internal sealed class MessageParser : IDisposable
         return StrictJson.Text(ref reader, Arena);
     }
 
-    /// <summary>Stands in a header from here on.</summary>
+    /// <summary>Reads the schedule key and stores it in a record header.</summary>
     private byte[]? ScheduleKeyOrNull(ref Utf8JsonReader reader)
     {
         if (reader.TokenType == JsonTokenType.Null)
@@ -305,7 +305,7 @@ internal sealed class MessageParser : IDisposable
         seen |= bit;
     }
 
-    /// <summary>The property name; refused when it has half of a surrogate pair.</summary>
+    /// <summary>Returns the property name. Rejects lone surrogates.</summary>
     private string NameOf(ref Utf8JsonReader reader)
     {
         StrictJson.CheckEscapes(ref reader);

@@ -6,7 +6,7 @@ using GoQueue.Server.Protocols.Rest.Json;
 
 namespace GoQueue.Server.Api.Publishing.Rest;
 
-/// <summary>What a message of a transaction has beside the fields of every message: the transaction and the topic.</summary>
+/// <summary>Parses the extra fields of a transactional publish: the transaction and the topic.</summary>
 internal sealed class NamedTransaction
 {
     private string? transactionalId;
@@ -14,13 +14,13 @@ internal sealed class NamedTransaction
     private int? epoch;
     private string? topic;
 
-    /// <exception cref="RequestRefusedException">Something is missing.</exception>
+    /// <exception cref="RequestRefusedException">A required field is missing.</exception>
     public (TransactionReference Transaction, string Topic) Named => transactionalId is { } id && producerId is { } producer && epoch is { } known && topic is { } name
         ? (new TransactionReference(id, new ProducerIdentity(new ProducerId(producer), (short)Math.Clamp(known, -1, short.MaxValue))), name)
         : throw RequestRefusedException.Malformed(
             "the body requires topic, and the transactionalId, producerId and epoch that begin returned");
 
-    /// <summary>The reader stands on a name; when it is one of ours, it ends on its value.</summary>
+    /// <summary>Reads the current property if it is one of these fields, and leaves the reader on its value.</summary>
     public bool TryRead(ref Utf8JsonReader reader)
     {
         if (reader.ValueTextEquals("transactionalId"u8))

@@ -4,7 +4,7 @@ using GoQueue.Server.Protocols.Rest.Json;
 
 namespace GoQueue.Server.Api.Publishing.Rest;
 
-/// <summary>One message of a request: where its bytes are, in the body or in the arena.</summary>
+/// <summary>One message of a request, as byte ranges in the body or the arena.</summary>
 internal struct ParsedMessage
 {
     /// <summary>Null for a message without a key.</summary>
@@ -13,27 +13,31 @@ internal struct ParsedMessage
     /// <summary>Null for a tombstone.</summary>
     public JsonBytes? Value;
 
-    /// <summary>By which a repeat is recognised; null for none.</summary>
+    /// <summary>The message ID for deduplication; null for none.</summary>
     public JsonBytes? Id;
 
-    /// <summary>Null: chosen by key, by id where there is no key, or spread when there is neither.</summary>
+    /// <summary>The explicit partition. If null, it is chosen by key, else by ID, else round-robin.</summary>
     public int? Partition;
 
     public PriorityLane Lane;
 
-    /// <summary>To be delivered later: after so long, or with <see cref="IsDeliveryTime"/> at that time. Milliseconds; null: at once.</summary>
+    /// <summary>
+    /// The delay in milliseconds, or the delivery time if <see cref="IsDeliveryTime"/> is set. Null delivers immediately.
+    /// </summary>
     public long? Delivery;
 
     public bool IsDeliveryTime;
 
-    /// <summary>Null: none. A message with one takes the place of what waits under it.</summary>
+    /// <summary>The schedule key, or null. The message replaces any pending message with the same key.</summary>
     public byte[]? ScheduleKey;
 
-    /// <summary>It has a delay, a time of delivery or a schedule key.</summary>
+    /// <summary>Whether the message has a delay, a delivery time or a schedule key.</summary>
     public readonly bool IsDelayed => Delivery is not null || ScheduleKey is not null;
 
-    /// <summary>When it is to become visible; null: at once, also when that time has passed and it takes nothing's place.</summary>
-    /// <param name="now">By which delays count.</param>
+    /// <summary>
+    /// Returns the delivery time, or null for an immediate publish. A past time also yields null, unless the message has a schedule key.
+    /// </summary>
+    /// <param name="now">The time from which delays count.</param>
     public readonly UnixMillis? DeliverAt(UnixMillis now) =>
         Delivery is { } delivery && (IsDeliveryTime ? delivery > now.Value : delivery > 0) ? new UnixMillis(IsDeliveryTime ? delivery : now.Value + delivery)
         : ScheduleKey is null ? null

@@ -3,7 +3,7 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Server.Api.Publishing.Rest;
 
-/// <summary>The lanes as JSON names them.</summary>
+/// <summary>Converts priorities to and from their JSON names.</summary>
 internal static class PriorityNames
 {
     public const string All = "critical, high, normal, low or background";
@@ -17,7 +17,7 @@ internal static class PriorityNames
         _ => "normal"u8,
     };
 
-    /// <summary>In any letter case, with spaces around it.</summary>
+    /// <summary>Parses a priority, ignoring case and surrounding spaces.</summary>
     public static bool TryParse(ReadOnlySpan<byte> name, out PriorityLane lane)
     {
         name = name.Trim((byte)' ');

@@ -16,8 +16,8 @@ using Microsoft.Extensions.ObjectPool;
 namespace GoQueue.Server.Api.Publishing.Rest;
 
 /// <summary>
-/// <c>POST /v1/topics/{topic}/publish</c>: one message. The body is parsed straight into a record batch and the receipt is written straight into
-/// the response; nothing is made in between.
+/// <c>POST /v1/topics/{topic}/publish</c>: publishes one message. Parses the body directly into a record batch and writes the receipt
+/// directly to the response, without intermediate objects.
 /// </summary>
 internal sealed class PublishEndpoint(RestContext rest, BrokerPorts broker, KeylessSpread spread, ObjectPool<PublishScratch> scratches)
 {
@@ -64,7 +64,8 @@ internal sealed class PublishEndpoint(RestContext rest, BrokerPorts broker, Keyl
             json.WriteString("topic"u8, answer.Topic);
             json.WriteNumber("partition"u8, answer.Receipt.Find(0).MovedTo?.Value ?? answer.Partition);
             StoredMessageJson.Write(json, answer.Receipt.Find(0));
-            DeliveryTimes.Write(json, answer.Receipt.Find(0).IsRepeat ? null : answer.DeliverAt); // of a repeat, that of the first counts
+            // A duplicate keeps the original's delivery time.
+            DeliveryTimes.Write(json, answer.Receipt.Find(0).IsRepeat ? null : answer.DeliverAt);
             DurabilityJson.Write(json, answer.Acks, answer.Receipt.Replicas, answer.Receipt.Flushed);
             json.WriteEndObject();
         });

@@ -7,8 +7,9 @@ using GoQueue.Server.Protocols.Rest;
 namespace GoQueue.Server.Api.Publishing.Rest;
 
 /// <summary>
-/// How a request publishes: <c>?acks=none|leader|all</c>, and <c>?producer=ID&amp;number=N</c> to be recognised when it is repeated. The number becomes the producer's epoch, and
-/// sequences begin at 0 in each: so numbers only need to rise, whatever partitions the messages of one request go to.
+/// The publish parameters: <c>?acks=none|leader|all</c>, and <c>?producer=ID&amp;number=N</c> for idempotent retries. The number becomes
+/// the producer epoch, and sequences restart at 0 in each epoch. Numbers therefore only need to increase, regardless of the partitions
+/// written.
 /// </summary>
 internal readonly record struct PublishQuery(Acks Acks, ProducerIdentity? Producer)
 {
@@ -17,7 +18,9 @@ internal readonly record struct PublishQuery(Acks Acks, ProducerIdentity? Produc
 
     private static readonly string[] Known = ["acks", "producer", "number"];
 
-    /// <summary>Where messages without a key go: a repeat must go where the first try went. Null: wherever.</summary>
+    /// <summary>
+    /// Returns a deterministic partition for keyless messages, so that a retry reaches the same one. Null allows any partition.
+    /// </summary>
     public int? KeylessOf(TopicImage topic) => Producer is { } producer ? topic.PartitionOf(producer.Epoch).Value : null;
 
     public static bool TryRead(HttpRequest request, out PublishQuery publish, out Error error)

@@ -3,7 +3,7 @@ using Microsoft.Extensions.ObjectPool;
 
 namespace GoQueue.Server.Api.Publishing.Rest;
 
-/// <summary>What turning a request into a batch needs; pooled, used by one request at a time and never across an await.</summary>
+/// <summary>A pooled parser and batch builder. Used by one request at a time, and never across an await.</summary>
 internal sealed class PublishScratch : IDisposable
 {
     public MessageParser Parser { get; } = new();
@@ -16,7 +16,7 @@ internal sealed class PublishScratch : IDisposable
         Builder.Dispose();
     }
 
-    /// <summary>A few more than cores: requests hold one only while they parse.</summary>
+    /// <summary>Creates a pool of two instances per CPU. Requests hold one only while parsing.</summary>
     public static ObjectPool<PublishScratch> CreatePool() => new DefaultObjectPool<PublishScratch>(new Policy(), Environment.ProcessorCount * 2);
 
     private sealed class Policy : PooledObjectPolicy<PublishScratch>

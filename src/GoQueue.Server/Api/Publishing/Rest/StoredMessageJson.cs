@@ -3,10 +3,10 @@ using GoQueue.Broker.Operations;
 
 namespace GoQueue.Server.Api.Publishing.Rest;
 
-/// <summary>Where a message is, in the answer to its publish.</summary>
+/// <summary>Writes a message's offset and timestamp into a publish response.</summary>
 internal static class StoredMessageJson
 {
-    /// <summary><c>duplicate</c> stands there only when it is true.</summary>
+    /// <summary>Writes the fields. <c>duplicate</c> is included only if true.</summary>
     public static void Write(Utf8JsonWriter json, in StoredMessage message)
     {
         json.WriteNumber("offset"u8, message.Offset.Value);

@@ -9,13 +9,14 @@ using Grpc.Core;
 namespace GoQueue.Server.Api.Reading.Grpc;
 
 /// <summary>
-/// Raw batches: the stored bytes go into the response as they are, one field header in front. No record is looked at, unless the messages are counted.
+/// Writes stored batches into a subscription response unchanged, after one field header. Batches are inspected only if messages must be
+/// counted.
 /// </summary>
 internal sealed class BatchesWriter(AnswerStream<ISubscriptionAnswer> answers, Offset from, long maxMessages) : ISubscriptionAnswer
 {
     private long delivered;
 
-    // The answer that is ready:
+    // The pending response:
     private FetchResult? result;
     private Offset next;
     private LeaderEpoch last;
@@ -31,7 +32,7 @@ internal sealed class BatchesWriter(AnswerStream<ISubscriptionAnswer> answers, O
             length += maxMessages == 0 ? slice.Length : IsDone ? 0 : Count(slice.Span);
         }
 
-        if (length > 0) // else nothing came while the fetch waited
+        if (length > 0) // otherwise the fetch timed out without data
         {
             answers.Write(this);
         }
@@ -71,7 +72,7 @@ internal sealed class BatchesWriter(AnswerStream<ISubscriptionAnswer> answers, O
         // Nothing is held between results.
     }
 
-    /// <summary>Bytes of the batches up to the one that completes the count.</summary>
+    /// <summary>Returns the size of the batches up to and including the one that reaches the message limit.</summary>
     private int Count(ReadOnlySpan<byte> batches)
     {
         int counted = 0;

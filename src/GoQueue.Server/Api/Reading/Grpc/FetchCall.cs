@@ -14,7 +14,7 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Reading.Grpc;
 
-/// <summary>One unary <c>Fetch</c>, decoded messages of one stretch of a partition, and its answer.</summary>
+/// <summary>Executes one unary <c>Fetch</c> and holds its response: the decoded messages of an offset range.</summary>
 internal sealed class FetchCall(V1.FetchRequest request, PartitionTarget target, IPartitionRoutes partitions, GrpcLimits limits, TimeProvider time) : IDisposable
 {
     private const int DefaultMessages = 500;
@@ -29,11 +29,11 @@ internal sealed class FetchCall(V1.FetchRequest request, PartitionTarget target,
     private readonly int? valueLimit = request.HasValueLimit ? Math.Max(0, request.ValueLimit) : null;
     private readonly bool isCompacted = target.Topic.Settings.CleanupPolicy == CleanupPolicy.Compact;
     private Offset next;
-    private LeaderEpoch last = LeaderEpoch.None; // of the record before `next`
+    private LeaderEpoch last = LeaderEpoch.None; // epoch of the record before `next`
     private int count;
     private bool isFull;
 
-    /// <summary>Of the answer, bytes.</summary>
+    /// <summary>The response size in bytes.</summary>
     public int Length => answer.Length;
 
     public async ValueTask RunAsync(CancellationToken cancellationToken)
@@ -74,8 +74,8 @@ internal sealed class FetchCall(V1.FetchRequest request, PartitionTarget target,
                 throw Refusal.Of(damage);
             }
 
-            // Where only batches came that hold nothing for this reader (state records, expired messages), go on to the next ones. After many
-            // of them answer without messages: the client asks again from next_offset.
+            // Keep reading while the batches contain only state records or expired messages. After too many rounds, return an empty
+            // response; the client continues from next_offset.
             if (count > 0 || next == before || round == MaxRounds)
             {
                 End(result);
@@ -84,7 +84,7 @@ internal sealed class FetchCall(V1.FetchRequest request, PartitionTarget target,
         }
     }
 
-    /// <summary>Writes the answer, which is the end of this call.</summary>
+    /// <summary>Writes the response and disposes the call.</summary>
     public void WriteTo(SerializationContext message)
     {
         message.SetPayloadLength(answer.Length);

@@ -11,7 +11,7 @@ namespace GoQueue.Server.Api.Reading.Grpc;
 internal static class MessageEncoder
 {
     /// <summary>Bytes that the message adds to a response, tag and length included, when it is a field with a number below 16.</summary>
-    /// <param name="valueLimit">No more bytes of the value, and then also how long it is; null for all of it.</param>
+    /// <param name="valueLimit">Truncates the value to this many bytes and adds its full length; null for no limit.</param>
     public static int FieldSize(in Record record, PriorityLane lane, int partition, int? valueLimit = null) => WireSize.Bytes(Size(record, lane, partition, valueLimit));
 
     /// <inheritdoc cref="FieldSize"/>
@@ -77,6 +77,9 @@ internal static class MessageEncoder
         writer.Bytes(2, header.Value);
     }
 
-    /// <summary>The log does not check header names, but protobuf parsers throw away a whole response over a text that is not UTF-8.</summary>
+    /// <summary>
+    /// Replaces invalid UTF-8 in a header name. The log does not validate names, but protobuf parsers reject a whole response for one
+    /// invalid string.
+    /// </summary>
     private static byte[] Repaired(ReadOnlySpan<byte> name) => Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(name));
 }

@@ -9,17 +9,17 @@ using Grpc.Core;
 namespace GoQueue.Server.Api.Reading.Grpc;
 
 /// <summary>
-/// Decoded messages: state records and expired messages are left out, and so is what lies before the offset asked for. A response is cut when it
-/// reaches its size; what one batch inflates to is the most that is ever written without waiting for the client.
+/// Writes decoded messages to a subscription, skipping state records, expired messages and offsets before the start. Splits responses at
+/// the size limit. Writes at most one decompressed batch without waiting for the client.
 /// </summary>
 internal sealed class MessagesWriter(
     AnswerStream<ISubscriptionAnswer> answers, PartitionIndex partition, Offset from, long maxMessages, int maxBytes, TimeProvider time, bool isCompacted) : ISubscriptionAnswer
 {
-    private const int KeepAtMost = 4 << 20; // room that an idle subscription may hold on to
+    private const int KeepAtMost = 4 << 20; // buffer capacity that an idle subscription may retain
 
     private readonly MessageBuffer buffer = new();
     private Offset next = from;
-    private LeaderEpoch last = LeaderEpoch.None; // of the batch that the record before `next` stands in
+    private LeaderEpoch last = LeaderEpoch.None; // epoch of the record before `next`
     private long delivered;
     private int largest;
 
@@ -36,7 +36,7 @@ internal sealed class MessagesWriter(
                 if (damage is { } error)
                 {
                     Cut(result);
-                    throw Refusal.Of(error); // what was written before it still leaves
+                    throw Refusal.Of(error); // earlier responses are still sent
                 }
 
                 if (answers.UnsentBytes > maxBytes)
@@ -54,7 +54,7 @@ internal sealed class MessagesWriter(
 
         if (largest > KeepAtMost)
         {
-            buffer.Dispose(); // rents anew when needed
+            buffer.Dispose(); // rented again on demand
             largest = 0;
         }
     }
@@ -68,7 +68,7 @@ internal sealed class MessagesWriter(
 
     public void Dispose() => buffer.Dispose();
 
-    /// <summary>Encodes the first batch of the bytes; answers its length.</summary>
+    /// <summary>Encodes the first batch in the span and returns its length.</summary>
     private int Encode(FetchResult result, ReadOnlySpan<byte> batches, UnixMillis now, out Error? damage)
     {
         RecordBatchSequence sequence = new(batches);
@@ -126,7 +126,7 @@ internal sealed class MessagesWriter(
         delivered++;
     }
 
-    /// <summary>Ends the response under way, if there is one, and writes it.</summary>
+    /// <summary>Finishes and writes the current response, if any.</summary>
     private void Cut(FetchResult result)
     {
         if (buffer.Length == 0)

@@ -15,7 +15,7 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Reading.Grpc;
 
-/// <summary><c>Fetch</c> and <c>Subscribe</c>: requests are generated messages, answers are written by hand.</summary>
+/// <summary>Implements <c>Fetch</c> and <c>Subscribe</c>, with generated request types and hand-written response serialization.</summary>
 internal sealed class ReadMethods(ITopicRequests topics, AccessGate gate, IPartitionRoutes partitions, GrpcLimits limits, SubscriptionPlaces places, QuotaGate quotas, CallWatchdog watchdog, TimeProvider time)
 {
     public ServerServiceDefinition Fetch => ServerServiceDefinition.CreateBuilder()

@@ -4,14 +4,14 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Reading.Grpc;
 
-/// <summary>Where a reader begins: at an offset, at a time, or, when it says nothing, at the start of the log.</summary>
+/// <summary>A consumer's start position: an offset, a timestamp, or by default the log start.</summary>
 internal readonly record struct StartPosition(long? Offset, long? TimeMillis, V1.Isolation Isolation)
 {
     private const long End = -1;
 
     public bool MayReadUncommitted => Isolation == V1.Isolation.Uncommitted;
 
-    /// <summary>What makes no sense about the position; null when nothing does.</summary>
+    /// <summary>Validates the position. Returns null if it is valid.</summary>
     /// <param name="lastEpoch">Epoch of the record before the offset, if the reader named one.</param>
     public Error? Mistake(LeaderEpoch? lastEpoch) =>
         lastEpoch is { } epoch && (epoch.Value < 0 || Offset is null or End) ? new Error(ErrorCode.InvalidArgument,
@@ -19,12 +19,14 @@ internal readonly record struct StartPosition(long? Offset, long? TimeMillis, V1
             : !Enum.IsDefined(Isolation) ? new Error(ErrorCode.InvalidArgument, "isolation must be COMMITTED (1) or UNCOMMITTED (2)")
             : null;
 
-    /// <summary>An offset as it is, whether it is in the log or not; else what the leader says. Codes: those of the broker.</summary>
+    /// <summary>
+    /// Returns an explicit offset without a range check, or asks the leader to resolve any other position. Codes: those of the broker.
+    /// </summary>
     public async ValueTask<Result<Offset>> ResolveAsync(IPartitionRequests partitions, TopicPartition partition, CancellationToken cancellationToken)
     {
         if (Offset is { } offset && offset > End)
         {
-            return new Offset(offset); // the fetch says whether it is there, and whether it is the history that the reader knows
+            return new Offset(offset); // the fetch checks the range and detects log divergence
         }
 
         if (Offset is null && TimeMillis is null)

@@ -3,7 +3,7 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Server.Api.Reading.Grpc;
 
-/// <summary>What readers say about batches that are in the log but cannot be decoded.</summary>
+/// <summary>Creates the error for a stored batch that cannot be decoded.</summary>
 internal static class StoredBatch
 {
     public static Error Unreadable(in RecordBatchHeader header, Error why) => new(

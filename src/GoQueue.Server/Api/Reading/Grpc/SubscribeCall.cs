@@ -11,26 +11,29 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Api.Reading.Grpc;
 
 /// <summary>
-/// One <c>Subscribe</c>: fetches, writes, and fetches the next stretch while the client takes this one. What is held is bounded: one result being
-/// written, one fetched ahead, and what Kestrel buffers for one call. Reads only what is here, from a follower only for readers that allow it; else the
-/// status names the leader.
+/// One <c>Subscribe</c> call. Prefetches the next result while the client reads the current one. Memory is bounded to those two results
+/// plus Kestrel's buffer. Reads only local replicas, and followers only if the client allows it; otherwise the status names the leader.
 /// </summary>
-/// <param name="maySend">Asked before so many bytes are sent: throws when the reader must not have them any more, and waits as quotas say.</param>
+/// <param name="maySend">
+/// Called with the byte count before each send. Throws if the client has lost access, and applies quota delays.
+/// </param>
 internal sealed class SubscribeCall(
     V1.SubscribeRequest request, PartitionTarget target, AnswerStream<ISubscriptionAnswer> answers, Func<long, ValueTask<TimeSpan>> maySend, IPartitionRoutes partitions, GrpcLimits limits, TimeProvider time)
 {
     /// <summary>Response header: the epoch of the record before the offset asked for, when there is nothing to read there yet.</summary>
     public const string LastEpochHeader = "goqueue-last-epoch";
 
-    /// <summary>Response header: the topic that is read. A later call that names it is told when another topic has its name.</summary>
+    /// <summary>Response header with the topic ID. A later call that passes this ID fails if the topic was re-created.</summary>
     public const string TopicIdHeader = "goqueue-topic-id";
 
     private const int DefaultBytes = 1 << 20;
 
-    /// <summary>How long a follower may take to hear that what the reader has read is committed; longer, and the reader is better off at the leader.</summary>
+    /// <summary>
+    /// How long to wait for a follower's high watermark to reach the consumer's position. After that, the consumer should use the leader.
+    /// </summary>
     private static readonly TimeSpan CatchUpWait = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>How long one fetch waits at the end of the log. Only how often an idle subscription goes round depends on it.</summary>
+    /// <summary>How long a fetch waits at the log end. Affects only how often an idle subscription loops.</summary>
     private static readonly TimeSpan IdleWait = TimeSpan.FromSeconds(30);
 
     private readonly int maxBytes = request.MaxBytes == 0 ? DefaultBytes : Math.Min(request.MaxBytes, limits.MaxFetchBytes);
@@ -50,7 +53,7 @@ internal sealed class SubscribeCall(
             throw Refusal.Of(mistake);
         }
 
-        // Where a time or the end is only the leader knows.
+        // Only the leader can resolve a timestamp or the log end.
         Offset from = (await start.ResolveAsync(request.FromFollower ? partitions : partitions.Here, partition, cancellationToken)).OrRefuse(partitions, partition);
         FetchResult first = await FetchFirstAsync(partition, from, cancellationToken);
         if (!first.IsOk)
@@ -71,7 +74,7 @@ internal sealed class SubscribeCall(
         }
         catch
         {
-            first.Dispose(); // nobody else will
+            first.Dispose(); // ownership has not been transferred yet
             throw;
         }
 
@@ -81,7 +84,9 @@ internal sealed class SubscribeCall(
         await PumpAsync(partition, first, writer, cancellationToken);
     }
 
-    /// <summary>What there is now, or why the reader must not go on from there. What a follower or a new leader does not know yet it may know in a moment.</summary>
+    /// <summary>
+    /// Fetches the available data and validates the start position. Waits briefly if a follower or new leader does not know the offset yet.
+    /// </summary>
     private async ValueTask<FetchResult> FetchFirstAsync(TopicPartition partition, Offset from, CancellationToken cancellationToken)
     {
         FetchRequest fetch = new(partition, from, maxBytes, TimeSpan.Zero)
@@ -138,8 +143,8 @@ internal sealed class SubscribeCall(
     }
 
     /// <summary>
-    /// The leadership that the reader began under is not asked for again, only the history it has read (E7): this node may lose the leadership, have its log cut and win
-    /// it back between two fetches.
+    /// Fetches the next range. Validates the last epoch read instead of the initial leader epoch (E7), because this node may lose
+    /// leadership, truncate its log and regain leadership between two fetches.
     /// </summary>
     private Task<FetchResult> FetchNextAsync(TopicPartition partition, Offset from, LeaderEpoch last, CancellationToken cancellationToken) =>
         partitions.Here.FetchAsync(

@@ -5,12 +5,14 @@ using GoQueue.Server.Api.Publishing.Rest;
 
 namespace GoQueue.Server.Api.Reading.Rest;
 
-/// <summary>Writes what a message is into the object that is open: text as text, other bytes as base64.</summary>
+/// <summary>Writes a message's fields into the current JSON object: valid UTF-8 as strings, other bytes as base64.</summary>
 internal sealed class MessageFields(Utf8JsonWriter json)
 {
     private readonly HashSet<string> written = new(StringComparer.Ordinal);
 
-    /// <summary>Bytes of a value that are written; then also how long it is, and whether that was all. Null writes it whole and says nothing more.</summary>
+    /// <summary>
+    /// Truncates values to this many bytes and adds their full size and a truncation flag. Null writes whole values without those fields.
+    /// </summary>
     public int? ValueLimit { get; init; }
 
     public void Write(int partition, in Record record, PriorityLane lane)
@@ -21,7 +23,7 @@ internal sealed class MessageFields(Utf8JsonWriter json)
         WriteContent(record, lane);
     }
 
-    /// <summary>What its publisher said of it.</summary>
+    /// <summary>Writes the producer-supplied fields: key, value, headers and priority.</summary>
     public void WriteContent(in Record record, PriorityLane lane)
     {
         WriteBytes("key"u8, "keyBase64"u8, record.Key, record.KeyIsNull);
@@ -43,7 +45,7 @@ internal sealed class MessageFields(Utf8JsonWriter json)
         json.WriteBoolean("truncated"u8, record.Value.Length > limit);
     }
 
-    /// <summary>The beginning of a value. Not cut within a character, so that the beginning of a text is a text.</summary>
+    /// <summary>Truncates a value at a character boundary, so that text remains valid UTF-8.</summary>
     public static ReadOnlySpan<byte> Cut(ReadOnlySpan<byte> value, int limit)
     {
         const int LongestCharacter = 4;

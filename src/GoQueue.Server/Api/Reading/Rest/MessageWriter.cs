@@ -5,8 +5,8 @@ using GoQueue.Core.Records;
 namespace GoQueue.Server.Api.Reading.Rest;
 
 /// <summary>
-/// Writes the messages of a stretch of batches as JSON: skips state records, what lies below the asked offset and what has outlived its time
-/// to live (<see cref="RecordTtl.TryShow"/>); stops at the limits.
+/// Writes the messages of fetched batches as JSON, up to the limits. Skips state records, offsets before the start, and expired messages
+/// (<see cref="RecordTtl.TryShow"/>).
 /// </summary>
 internal sealed class MessageWriter(Utf8JsonWriter json, int partition, Offset from, UnixMillis now, int limit, int maxBytes, bool isCompacted = false, int? valueLimit = null)
 {
@@ -16,20 +16,20 @@ internal sealed class MessageWriter(Utf8JsonWriter json, int partition, Offset f
 
     public int Count { get; private set; }
 
-    /// <summary>Where to go on reading.</summary>
+    /// <summary>The next offset to read.</summary>
     public Offset Next { get; private set; } = from;
 
-    /// <summary>Leader epoch of the record before <see cref="Next"/>; null while nothing was passed.</summary>
+    /// <summary>The leader epoch of the record before <see cref="Next"/>; null until a record has been read.</summary>
     public LeaderEpoch? LastEpoch { get; private set; }
 
     /// <summary>The limits are reached: nothing more is written.</summary>
     public bool IsFull { get; private set; }
 
     /// <summary>
-    /// Writes what the first batch of the run has, so that the caller can let go of it before the next. Answers the error of a batch that cannot
-    /// be decoded; what was before it is written.
+    /// Writes the messages of the first batch only, so that the caller can flush between batches. Returns an error if the batch cannot be
+    /// decoded; earlier output is kept.
     /// </summary>
-    /// <param name="length">Bytes of that batch; all that is left when no whole batch begins there.</param>
+    /// <param name="length">The size of that batch, or all remaining bytes if they contain no complete batch.</param>
     public Error? WriteFirst(ReadOnlySpan<byte> batches, out int length)
     {
         RecordBatchSequence run = new(batches);
@@ -43,7 +43,7 @@ internal sealed class MessageWriter(Utf8JsonWriter json, int partition, Offset f
         return IsFull ? null : WriteBatch(run.Current);
     }
 
-    /// <summary>Ends the answer; without any message it is written here from the start.</summary>
+    /// <summary>Completes the response. If no message was written, writes the whole response.</summary>
     /// <param name="last">Leader epoch of the record before <see cref="Next"/>; null leaves it out.</param>
     public void Finish(Offset highWatermark, Offset logStart, LeaderEpoch? last, TopicId topic)
     {
@@ -106,12 +106,12 @@ internal sealed class MessageWriter(Utf8JsonWriter json, int partition, Offset f
             }
         }
 
-        // Compaction may have taken the last records of the batch: the next offset is the header's word.
+        // Take the next offset from the header, because compaction may have removed the batch's last records.
         (Next, LastEpoch) = IsFull ? (Next, LastEpoch) : (header.NextOffset, header.LeaderEpoch);
         return null;
     }
 
-    /// <summary>Nothing is written before the first message, so that until then a problem can still be answered.</summary>
+    /// <summary>Starts the response at the first message, so that an error response is possible until then.</summary>
     private void BeginOnce()
     {
         if (!hasBegun)

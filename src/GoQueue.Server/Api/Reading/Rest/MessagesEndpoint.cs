@@ -7,15 +7,17 @@ using GoQueue.Server.Protocols.Rest;
 namespace GoQueue.Server.Api.Reading.Rest;
 
 /// <summary>
-/// <c>GET /v1/topics/{topic}/partitions/{partition}/messages</c>: one stretch of a partition, waiting for the first message when asked to. The
-/// answer is written while batches are read, so its size does not sit in memory; a reader that does not take it is cut (<c>http.write-timeout</c>).
+/// <c>GET /v1/topics/{topic}/partitions/{partition}/messages</c>: reads a range of a partition, with optional long polling. The response is
+/// streamed instead of buffered. A client that stops reading is disconnected (<c>http.write-timeout</c>).
 /// </summary>
 internal sealed class MessagesEndpoint(RestContext rest, LongPolls polls)
 {
-    /// <summary>Bytes that are written before the reader must have taken those before them; one batch may go beyond.</summary>
+    /// <summary>The number of bytes buffered before waiting for the client to read. One batch may exceed it.</summary>
     private const int FlushBytes = 64 << 10;
 
-    /// <summary>Reads that find only what nobody sees (state records, expired messages) before an empty answer says where to go on.</summary>
+    /// <summary>
+    /// After this many reads that find only state records or expired messages, an empty response returns the next offset.
+    /// </summary>
     private const int MaxEmptyReads = 64;
 
     public async Task HandleAsync(HttpContext context)
@@ -35,7 +37,7 @@ internal sealed class MessagesEndpoint(RestContext rest, LongPolls polls)
                 return;
             }
 
-            target = (topic, new TopicPartition(topic.Id, target.Partition.Partition)); // this node was behind
+            target = (topic, new TopicPartition(topic.Id, target.Partition.Partition)); // this node's metadata was stale
         }
 
         Result<Offset> from = await StartOfAsync(target.Partition, query, context.RequestAborted);
@@ -120,7 +122,7 @@ internal sealed class MessagesEndpoint(RestContext rest, LongPolls polls)
 
             last = messages.Next > at ? messages.LastEpoch : read.LastEpoch.Value >= 0 ? read.LastEpoch : last;
 
-            // A damaged batch behind good ones ends the answer before it, and the next read tells.
+            // If a corrupt batch follows valid ones, return those; the next read reports the error.
             bool isDone = messages.Count > 0 || damage is not null || gone.IsCancellationRequested || reads == MaxEmptyReads;
             bool hasMore = messages.Next > at && messages.Next < read.HighWatermark;
             if (isDone || (!hasMore && rest.Time.GetElapsedTime(started) >= patience))
@@ -166,7 +168,7 @@ internal sealed class MessagesEndpoint(RestContext rest, LongPolls polls)
         }
         catch (OperationCanceledException) when (rest.Node.Draining.IsCancellationRequested)
         {
-            // The node stops while we wait: what there is now is the answer.
+            // The node began stopping during the wait. Return what is available now.
             return await rest.Partitions.FetchAsync(request with { MaxWait = TimeSpan.Zero }, default);
         }
     }

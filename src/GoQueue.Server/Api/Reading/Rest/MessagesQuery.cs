@@ -4,7 +4,7 @@ using GoQueue.Server.Protocols.Rest;
 
 namespace GoQueue.Server.Api.Reading.Rest;
 
-/// <summary>What a read asks for.</summary>
+/// <summary>The query parameters of a partition read.</summary>
 internal sealed record MessagesQuery
 {
     public const int DefaultLimit = 100;
@@ -15,15 +15,15 @@ internal sealed record MessagesQuery
 
     private static readonly string[] Known = ["offset", "fromTime", "limit", "maxBytes", "waitMs", "lastEpoch", "topicId", "isolation", "valueLimit"];
 
-    /// <summary>Null with <see cref="FromTime"/> null too: from the start of the partition.</summary>
+    /// <summary>The start offset. If <see cref="FromTime"/> is also null, reading starts at the log start.</summary>
     public Offset? From { get; private init; }
 
     public bool FromEnd { get; private init; }
 
-    /// <summary>Epoch of the record before <see cref="From"/>, as the answer before said it; null is not checked.</summary>
+    /// <summary>The epoch of the record before <see cref="From"/>, from the previous response; null skips the check.</summary>
     public LeaderEpoch? LastEpoch { get; private init; }
 
-    /// <summary>The topic that <see cref="From"/> is a position of; null is not checked.</summary>
+    /// <summary>The ID of the topic that <see cref="From"/> refers to; null skips the check.</summary>
     public TopicId? Topic { get; private init; }
 
     public UnixMillis? FromTime { get; private init; }
@@ -32,7 +32,7 @@ internal sealed record MessagesQuery
 
     public int MaxBytes { get; private init; } = DefaultBytes;
 
-    /// <summary>Bytes of each value that are answered; null for all.</summary>
+    /// <summary>The maximum bytes returned per value; null for no limit.</summary>
     public int? ValueLimit { get; private init; }
 
     public TimeSpan Wait { get; private init; }

@@ -3,8 +3,7 @@ using System.Buffers;
 namespace GoQueue.Server.Protocols.Grpc.Wire;
 
 /// <summary>
-/// A growing pooled run of bytes in which a message is put together whose length is known only at its end. Not thread-safe; the owner disposes it
-/// and may use it again afterwards.
+/// A growable pooled buffer for building a message of unknown length. Not thread-safe. The owner disposes it and may reuse it afterwards.
 /// </summary>
 internal sealed class MessageBuffer : IDisposable
 {
@@ -15,7 +14,7 @@ internal sealed class MessageBuffer : IDisposable
 
     public ReadOnlySpan<byte> Written => array.AsSpan(0, Length);
 
-    /// <summary>Makes room for <paramref name="count"/> more bytes of the message and returns them; they count at once.</summary>
+    /// <summary>Extends the length by <paramref name="count"/> bytes and returns them for writing.</summary>
     public Span<byte> Extend(int count)
     {
         int start = Length;

@@ -3,12 +3,12 @@ using System.Buffers;
 namespace GoQueue.Server.Protocols.Grpc.Wire;
 
 /// <summary>
-/// Reads the protobuf wire form of the hot messages, in place. Fields may come in any order and any number of times; who reads keeps the last.
-/// Every method is false on malformed input, after which the reader is of no use.
+/// Reads hot-path protobuf messages in place. Fields may repeat in any order; callers keep the last value. Every method returns false on
+/// malformed input, after which the reader is unusable.
 /// </summary>
 internal ref struct WireReader
 {
-    private const int MaxGroupDepth = 64; // of groups in unknown fields; nobody writes them any more
+    private const int MaxGroupDepth = 64; // nesting limit for obsolete groups in unknown fields
 
     private SequenceReader<byte> bytes;
 
@@ -82,7 +82,7 @@ internal ref struct WireReader
         return true;
     }
 
-    /// <summary>Skips a field that we do not know, or that has another type than ours.</summary>
+    /// <summary>Skips a field that is unknown or has an unexpected wire type.</summary>
     public bool TrySkip(int field, WireType type) => TrySkip(field, type, MaxGroupDepth);
 
     private bool TrySkip(int field, WireType type, int depth)

@@ -7,7 +7,7 @@ internal static class WireSize
 {
     public const int Tag = 1;
 
-    /// <summary>Room for any varint.</summary>
+    /// <summary>The maximum size of a varint.</summary>
     public const int MaxVarint = 10;
 
     public static int Varint(ulong value) => (BitOperations.Log2(value | 1) / 7) + 1;
@@ -16,7 +16,7 @@ internal static class WireSize
 
     public static int UInt64(ulong value) => value == 0 ? 0 : Tag + Varint(value);
 
-    /// <summary>An optional field; negative: absent.</summary>
+    /// <summary>Returns the size of an optional field. A negative value means absent.</summary>
     public static int OptionalInt32(int value) => value < 0 ? 0 : Tag + Varint((uint)value);
 
     /// <summary>A length-delimited field that is written even when it is empty.</summary>

@@ -22,7 +22,7 @@ internal ref struct WireWriter(Span<byte> destination)
         }
     }
 
-    /// <summary>An optional field: 0 is written too, a negative value stands for an absent one.</summary>
+    /// <summary>Writes an optional field, even if it is 0. A negative value means absent.</summary>
     public void OptionalInt32(int field, int value)
     {
         if (value >= 0)
@@ -51,7 +51,7 @@ internal ref struct WireWriter(Span<byte> destination)
         Written += value.Length;
     }
 
-    /// <param name="size">UTF-8 bytes of the text, as the caller computed them for the size.</param>
+    /// <param name="size">The precomputed UTF-8 length of the text.</param>
     public void Text(int field, string value, int size)
     {
         if (size > 0)

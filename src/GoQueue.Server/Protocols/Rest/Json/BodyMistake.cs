@@ -5,7 +5,8 @@ using GoQueue.Server.Configuration;
 namespace GoQueue.Server.Protocols.Rest.Json;
 
 /// <summary>
-/// Says what is wrong with a body that was refused, by the names that callers know: the serializer speaks of .NET types. Only for refused bodies, so it may take its time.
+/// Describes a rejected body using JSON field names, because the serializer's errors name .NET types. Runs only on errors, so speed is
+/// unimportant.
 /// </summary>
 internal static class BodyMistake
 {
@@ -21,7 +22,7 @@ internal static class BodyMistake
         return Find(ref reader, type, string.Empty) ?? "the body does not have the expected structure";
     }
 
-    /// <summary>Null when nothing is found; then the reader stands at the end of the value.</summary>
+    /// <summary>Returns the first error in a value. If there is none, returns null with the reader at the end of the value.</summary>
     private static string? Find(ref Utf8JsonReader reader, JsonTypeInfo type, string place) => type.Kind switch
     {
         JsonTypeInfoKind.Object => FindInObject(ref reader, type, place),

@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace GoQueue.Server.Protocols.Rest.Json;
 
-/// <summary>Room for text that had to be unescaped, decoded or compacted. Grows in pooled arrays; ranges stay right when it does.</summary>
+/// <summary>A pooled, growable buffer for unescaped, decoded or compacted text. Ranges stay valid when it grows.</summary>
 internal sealed class ByteArena : IDisposable
 {
     /// <summary>A larger array is not kept for the next request.</summary>
@@ -13,7 +13,7 @@ internal sealed class ByteArena : IDisposable
 
     public ReadOnlySpan<byte> Span => bytes.AsSpan(0, used);
 
-    /// <summary>Room for up to <paramref name="most"/> bytes at the end; <see cref="Commit"/> takes what was used.</summary>
+    /// <summary>Returns space for up to <paramref name="most"/> bytes. Call <see cref="Commit"/> with the number used.</summary>
     public Span<byte> Reserve(int most)
     {
         if (bytes.Length - used < most)
@@ -52,7 +52,7 @@ internal sealed class ByteArena : IDisposable
     }
 }
 
-/// <summary>A run of bytes of a request: in its body as it came, or in the arena.</summary>
+/// <summary>A byte range in either the raw request body or the arena.</summary>
 internal readonly record struct JsonBytes(bool InArena, int Start, int Length)
 {
     public ReadOnlySpan<byte> Of(ReadOnlySpan<byte> body, ByteArena arena) => (InArena ? arena.Span : body).Slice(Start, Length);

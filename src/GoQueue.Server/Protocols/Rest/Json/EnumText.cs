@@ -2,13 +2,16 @@ using System.Text.Json;
 
 namespace GoQueue.Server.Protocols.Rest.Json;
 
-/// <summary>Enum values as JSON has them: in lower case, words joined by hyphens.</summary>
+/// <summary>Converts enum values to and from their kebab-case JSON names.</summary>
 internal static class EnumText
 {
     public static string Of<T>(T value)
         where T : struct, Enum => JsonNamingPolicy.KebabCaseLower.ConvertName(value.ToString());
 
-    /// <summary>Null when there is no text, or one that names no value; then what is allowed is added to <paramref name="wrong"/>.</summary>
+    /// <summary>
+    /// Parses an enum name. Returns null if the text is absent or invalid. For invalid text, adds an error with the allowed values to
+    /// <paramref name="wrong"/>.
+    /// </summary>
     public static T? Read<T>(string field, string? text, List<string> wrong)
         where T : struct, Enum
     {

@@ -3,8 +3,8 @@ using System.Text.Json;
 namespace GoQueue.Server.Protocols.Rest.Json;
 
 /// <summary>
-/// Finds repeated keys in any object of a value while it is walked. A few plain keys are compared in place; an object with many keys, or
-/// with escapes in them, gets a hash set, so that a hostile one costs no more than its length.
+/// Detects duplicate keys in JSON objects during parsing. A few unescaped keys are compared in place. Objects with many or escaped keys use
+/// a hash set, so hostile input takes linear time.
 /// </summary>
 internal sealed class ObjectNames
 {
@@ -33,7 +33,7 @@ internal sealed class ObjectNames
         frame.Many = null;
     }
 
-    /// <summary>Takes the property name that the reader stands on.</summary>
+    /// <summary>Adds the reader's current property name.</summary>
     public void Add(ReadOnlySpan<byte> body, ref Utf8JsonReader reader)
     {
         ref Frame frame = ref frames[depth - 1];

@@ -2,7 +2,9 @@ using GoQueue.Core;
 
 namespace GoQueue.Server.Protocols.Rest.Json;
 
-/// <summary>A field of a request is not what it must be. Never leaves the parser that threw it: there it becomes an <see cref="Error"/>.</summary>
+/// <summary>
+/// Signals an invalid request field. The parser that throws it also catches it and converts it to an <see cref="Error"/>.
+/// </summary>
 internal sealed class RequestRefusedException(ErrorCode code, string detail) : Exception(detail)
 {
     public Error Error { get; } = new(code, detail);

@@ -5,8 +5,8 @@ using System.Text.Json;
 namespace GoQueue.Server.Protocols.Rest.Json;
 
 /// <summary>
-/// Reading JSON without doubt about what was meant: no repeated keys, no comments, no trailing commas, no lone surrogates, at most
-/// <see cref="MaxDepth"/> levels. Works over one contiguous body whose UTF-8 was checked before.
+/// Strict JSON parsing: no duplicate keys, comments, trailing commas or lone surrogates, and at most <see cref="MaxDepth"/> levels.
+/// Requires a contiguous body of validated UTF-8.
 /// </summary>
 internal static class StrictJson
 {
@@ -33,7 +33,7 @@ internal static class StrictJson
         }
     }
 
-    /// <summary>The string the reader stands on, as UTF-8.</summary>
+    /// <summary>Returns the current string token as unescaped UTF-8.</summary>
     public static JsonBytes Text(ref Utf8JsonReader reader, ByteArena arena)
     {
         if (!reader.ValueIsEscaped)
@@ -45,7 +45,7 @@ internal static class StrictJson
         return arena.Commit(reader.CopyString(arena.Reserve(reader.ValueSpan.Length)));
     }
 
-    /// <summary>The bytes that the base64 string the reader stands on stands for.</summary>
+    /// <summary>Decodes the current string token as base64.</summary>
     public static JsonBytes Base64Bytes(ref Utf8JsonReader reader, ByteArena arena, string what)
     {
         Expect(ref reader, JsonTokenType.String, what);
@@ -53,7 +53,7 @@ internal static class StrictJson
         int written;
         if (reader.ValueIsEscaped)
         {
-            // "\/" is how some writers escape the slash of the alphabet.
+            // Some writers escape the base64 character "/" as "\/".
             CheckEscapes(ref reader);
             Span<byte> text = arena.Reserve(reader.ValueSpan.Length);
             int length = reader.CopyString(text);
@@ -67,7 +67,7 @@ internal static class StrictJson
         return status == OperationStatus.Done ? arena.Commit(written) : throw RequestRefusedException.Malformed($"{what} is not base64 (RFC 4648 with padding)");
     }
 
-    /// <summary>The value that the reader stands on, without the whitespace between its tokens; the reader ends on its last token.</summary>
+    /// <summary>Returns the current value without whitespace between tokens. Leaves the reader on its last token.</summary>
     public static JsonBytes CompactValue(ref Utf8JsonReader reader, ReadOnlySpan<byte> body, ByteArena arena, ObjectNames names)
     {
         int start = (int)reader.TokenStartIndex;
@@ -153,8 +153,8 @@ internal static class StrictJson
     }
 
     /// <summary>
-    /// A surrogate half alone is no character and could not be stored as UTF-8. Must come before anything that unescapes: the reader throws on
-    /// halves. Raw bytes were checked with the body.
+    /// Rejects escaped lone surrogates, which UTF-8 cannot encode. Call before unescaping, because the reader throws on them. Raw bytes
+    /// were already validated with the body.
     /// </summary>
     public static void CheckEscapes(ref Utf8JsonReader reader)
     {
@@ -174,7 +174,7 @@ internal static class StrictJson
                 i++;
                 if (text[i] == 'u')
                 {
-                    // Four hexadecimal digits follow, the reader has seen to that.
+                    // The reader has verified that four hexadecimal digits follow.
                     _ = Utf8Parser.TryParse(text.Slice(i + 1, 4), out ushort unit, out _, 'X');
                     i += 4;
                     isHigh = char.IsHighSurrogate((char)unit);

@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 
 namespace GoQueue.Server.Protocols.Rest.Json;
 
-/// <summary>For a field that takes a word or a number: both come as their text.</summary>
+/// <summary>Reads a JSON string or number as a string.</summary>
 internal sealed class TextOrNumber : JsonConverter<string>
 {
     public override string Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
