@@ -17,7 +17,7 @@ SOURCES := $(shell find src proto chaos -type f \( -name '*.cs' -o -name '*.cspr
 ANALYZERS ?= false
 BUILD := dotnet build -c Release -p:RunAnalyzers=$(ANALYZERS)
 TEST := env DOTNET_TieredPGO=0 dotnet test -c Release --no-build --blame-hang-timeout 5m --blame-hang-dump-type none
-SIMULATE := dotnet tests/GoQueue.Simulation/bin/Release/net10.0/GoQueue.Simulation.dll
+SIMULATE := dotnet tests/simulation/GoQueue.Simulation/bin/Release/net10.0/GoQueue.Simulation.dll
 # The release that `make nightly` upgrades from.
 PREVIOUS_RELEASE := 480ce61e
 
@@ -34,10 +34,10 @@ SHORT_LIVED := env DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=2000
 ENGINE ?=
 ENGINE_ARGS := $(if $(ENGINE),--set metadata.engine=$(ENGINE))
 
-.PHONY: help build console-tools run dev dev-cluster solution quick test acceptance nightly contracts lint judges cluster-test upgrade-test quorum chaos chaos-short chaos-soak chaos-attach chaos-bugs bench demo fuzz sim sim-soak package site fmt check-format hooks ci clean
+.PHONY: help build console-tools run dev dev-cluster solution quick test acceptance nightly contracts lint acceptance-test judges cluster-test upgrade-test quorum chaos chaos-short chaos-soak chaos-attach chaos-bugs bench demo fuzz sim sim-soak package site fmt check-format hooks ci clean
 
 help: ## list the targets
-	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
+	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  %-16s %s\n", $$1, $$2}'
 
 build: bin/.built ## Release builds of bin/goqueue-server, bin/goqueue and bin/goqueue-chaos
 
@@ -73,41 +73,44 @@ test: solution ## all unit and integration tests and the simulator; needs only t
 	@$(SIMULATE) --count 10
 
 acceptance: solution ## stock tools against real brokers, faults on real clusters, and the seed searches for planted bugs
-	@tests/judges/run --prepare & trap wait EXIT; $(MAKE) --no-print-directory build
+	@tests/acceptance/run --prepare & trap wait EXIT; $(MAKE) --no-print-directory build
 	@$(SIMULATE) --count 40
-	@.ci/quiet "seed searches for planted bugs" $(TEST) tests/GoQueue.Simulation.Tests --filter 'Speed=SeedSearch'
-	@GOQUEUE_TEST_HTTPCLIENT=1 .ci/quiet "client tests over HttpClient" $(TEST) tests/GoQueue.Client.Tests
-	@PUBLISHED_GOQUEUE="$(CURDIR)/bin/goqueue" .ci/quiet "command tests with bin/goqueue" $(TEST) tests/GoQueue.Cli.Tests --filter FullyQualifiedName~.Commands.
-	@$(SHORT_LIVED) tests/judges/run
+	@.ci/quiet "seed searches for planted bugs" $(TEST) tests/simulation/GoQueue.Simulation.Tests --filter 'Speed=SeedSearch'
+	@GOQUEUE_TEST_HTTPCLIENT=1 .ci/quiet "client tests over HttpClient" $(TEST) tests/integration/GoQueue.Client.Tests
+	@PUBLISHED_GOQUEUE="$(CURDIR)/bin/goqueue" .ci/quiet "command tests with bin/goqueue" $(TEST) tests/integration/GoQueue.Cli.Tests --filter FullyQualifiedName~.Commands.
+	@$(SHORT_LIVED) tests/acceptance/run
 	@$(SHORT_LIVED) dotnet chaos/GoQueue.ClusterTest/bin/Release/net10.0/GoQueue.ClusterTest.dll --bin bin --short true
 	@.ci/quiet "goqueue verify on loopback" bin/goqueue verify --plain --faults kill-one --seconds 5 --rate 60 --seed 5 --out .chaos/test-$$$$
 	@.ci/quiet "goqueue verify over Kafka, builtin quorum" bin/goqueue verify --interface kafka --set metadata.engine=builtin --plain --faults kill-one --seconds 5 --rate 60 --seed 5 --out .chaos/test-kafka-$$$$
 
 nightly: chaos-bugs solution ## the long checks: planted bugs, a rolling upgrade, tests with stalled threads, installation (hours, as root)
 	@$(MAKE) --no-print-directory upgrade-test FROM=$(PREVIOUS_RELEASE)
-	@for suite in Broker Client Server; do .ci/quiet "$$suite tests with stalled threads" tests/stalls/run $(TEST) tests/GoQueue.$$suite.Tests; done
-	@tests/judges/run $(patsubst tests/judges/%/by-name,%,$(wildcard tests/judges/*/by-name))
+	@for suite in Broker Client Server; do .ci/quiet "$$suite tests with stalled threads" tests/support/stalls/run $(TEST) tests/*/GoQueue.$$suite.Tests; done
+	@tests/acceptance/run $(patsubst tests/acceptance/%/by-name,%,$(wildcard tests/acceptance/*/by-name))
 
 contracts: solution ## record the public contracts in tests/contracts again, after an intended change
-	@for suite in Architecture Server; do GOQUEUE_RECORD_CONTRACTS=1 .ci/quiet "record contracts ($$suite)" $(TEST) tests/GoQueue.$$suite.Tests --filter Kind=Contract; done
+	@for suite in Architecture Server; do GOQUEUE_RECORD_CONTRACTS=1 .ci/quiet "record contracts ($$suite)" $(TEST) tests/*/GoQueue.$$suite.Tests --filter Kind=Contract; done
 
 lint: check-format ## the format check and all analyzers, with warnings as errors
 	@.ci/quiet "analyzers (warnings are errors)" dotnet build $(SLN) -c Release
 
-judges: build ## some acceptance tests by name: `make judges JUDGES="rest metrics"`
-	@tests/judges/run $(JUDGES)
+acceptance-test: build ## some acceptance tests by name: `make acceptance-test TESTS="rest metrics"`
+	@tests/acceptance/run $(TESTS) $(JUDGES)
+
+# The earlier name of the target; JUDGES is the earlier name of TESTS.
+judges: acceptance-test
 
 cluster-test: build ## faults on clusters of real processes, about 15 minutes; `make cluster-test CLUSTER="--only kill-all"` picks some
 	@.ci/quiet "build cluster test" $(BUILD) chaos/GoQueue.ClusterTest/GoQueue.ClusterTest.csproj
 	@dotnet chaos/GoQueue.ClusterTest/bin/Release/net10.0/GoQueue.ClusterTest.dll --bin bin $(CLUSTER)
 
 upgrade-test: build ## a rolling upgrade from an older release under load, a few minutes: `make upgrade-test FROM=COMMIT`
-	@tests/upgrade/run $(or $(FROM),$(error specify the release to upgrade from: make upgrade-test FROM=COMMIT))
+	@tests/cluster/upgrade/run $(or $(FROM),$(error specify the release to upgrade from: make upgrade-test FROM=COMMIT))
 
 quorum: build ## test a metadata quorum engine in three rounds (two hours, as root): `make quorum ENGINE=dotnext`
 	@.ci/quiet "build cluster test" $(BUILD) chaos/GoQueue.ClusterTest/GoQueue.ClusterTest.csproj
-	@.ci/quiet "build tests of the quorum" $(BUILD) tests/GoQueue.Consensus.Tests/GoQueue.Consensus.Tests.csproj
-	@tests/quorum/run $(or $(ENGINE),dotnext)
+	@.ci/quiet "build tests of the quorum" $(BUILD) tests/unit/GoQueue.Consensus.Tests/GoQueue.Consensus.Tests.csproj
+	@tests/cluster/quorum/run $(or $(ENGINE),dotnext)
 
 chaos: build ## every fault alone and 20 random pairs, three minutes each, with a checked history (hours; as root); `make chaos CHAOS="--faults kill-all --seed 7" ENGINE=builtin` picks
 	@bin/goqueue verify --out .chaos/$$(date +%Y%m%d-%H%M%S) $(ENGINE_ARGS) $(or $(CHAOS),--faults all --pairs 20 --seconds 180)
@@ -119,30 +122,30 @@ chaos-soak: build ## mixtures of faults with fresh seeds until stopped
 	@bin/goqueue verify --out .chaos/$$(date +%Y%m%d-%H%M%S) $(ENGINE_ARGS) --soak --seconds 180 $(CHAOS)
 
 chaos-attach: build ## goqueue verify on running clusters, with faults injected by hooks; a few minutes
-	@tests/attach/run
+	@tests/cluster/attach/run
 
 chaos-bugs: build ## brokers with a bug planted in them; each must be found
-	@.ci/quiet "build faulty server" $(BUILD) tests/GoQueue.FaultyServer/GoQueue.FaultyServer.csproj
-	@tests/faulty/run $(BUGS)
+	@.ci/quiet "build faulty server" $(BUILD) tests/cluster/GoQueue.FaultyServer/GoQueue.FaultyServer.csproj
+	@tests/cluster/faulty/run $(BUGS)
 
 package: ## archives for Linux, macOS and Windows and Debian packages that need no .NET, in dist/; `make package PLATFORMS=linux-x64` makes some
 	@deploy/package/build $(PLATFORMS)
 
 bench: build ## the figures of docs/benchmarks.md on this machine, with a raw flush probe; `make bench BENCH="saturated cluster"` picks some
-	@tests/bench/run $(BENCH)
+	@tests/benchmarks/run $(BENCH)
 
 demo: build ## the Debian package index through the broker and back, with a kill in the middle
-	@.ci/quiet "build demo" $(BUILD) tests/GoQueue.Demo/GoQueue.Demo.csproj
-	@dotnet tests/GoQueue.Demo/bin/Release/net10.0/GoQueue.Demo.dll --bin bin $(DEMO)
+	@.ci/quiet "build demo" $(BUILD) tests/acceptance/GoQueue.Demo/GoQueue.Demo.csproj
+	@dotnet tests/acceptance/GoQueue.Demo/bin/Release/net10.0/GoQueue.Demo.dll --bin bin $(DEMO)
 
 site: build ## build the documentation site in dist/site
 	@docs/site/build dist/site
 
 fuzz: ## fuzz every format parser (FUZZ_SECONDS=60 each)
-	@dotnet run --project tests/GoQueue.Fuzz -c Release -p:RunAnalyzers=$(ANALYZERS) -- run all --seconds $(FUZZ_SECONDS)
+	@dotnet run --project tests/fuzz/GoQueue.Fuzz -c Release -p:RunAnalyzers=$(ANALYZERS) -- run all --seconds $(FUZZ_SECONDS)
 
 sim: ## simulate clusters from fresh seeds (SIM_SECONDS=60), or replay one: `make sim SEED=raft-4711`
-	@.ci/quiet "build simulation" $(BUILD) tests/GoQueue.Simulation/GoQueue.Simulation.csproj
+	@.ci/quiet "build simulation" $(BUILD) tests/simulation/GoQueue.Simulation/GoQueue.Simulation.csproj
 	@$(SIMULATE) $(SIM_ARGS)
 
 sim-soak: ## simulate clusters from fresh seeds until stopped

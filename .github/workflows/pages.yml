@@ -22,7 +22,7 @@ jobs:
         with:
           node-version: 22
       - run: make site
-      - run: node tests/judges/site/search.mjs dist/site
+      - run: node tests/acceptance/site/search.mjs dist/site
       - uses: actions/upload-pages-artifact@v3
         with:
           path: dist/site

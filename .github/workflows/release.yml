@@ -20,7 +20,7 @@ jobs:
         run: grep -q "<Version>${GITHUB_REF_NAME#v}</Version>" Directory.Build.props
       - run: make package
       - name: Try what is released
-        run: docker build -f deploy/Dockerfile -t goqueue . && sudo --preserve-env=PATH,DOTNET_ROOT make judges JUDGES="install container packages-from-git"
+        run: docker build -f deploy/Dockerfile -t goqueue . && sudo --preserve-env=PATH,DOTNET_ROOT make acceptance-test TESTS="install container packages-from-git"
       - name: NuGet and npm packages
         run: |
           for project in Client Testing Cli; do dotnet pack src/GoQueue.$project -o dist; done
@@ -52,4 +52,4 @@ jobs:
         with:
           name: archives
       - run: if [ -e goqueue-*-${{ matrix.archive }}.zip ]; then unzip -q goqueue-*-${{ matrix.archive }}.zip; else tar -xzf goqueue-*-${{ matrix.archive }}.tar.gz; fi
-      - run: bash tests/judges/install/main-job.sh "$(find . -maxdepth 1 -type d -name 'goqueue-*')"
+      - run: bash tests/acceptance/install/main-job.sh "$(find . -maxdepth 1 -type d -name 'goqueue-*')"

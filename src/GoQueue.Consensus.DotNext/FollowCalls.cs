@@ -7,7 +7,7 @@ namespace GoQueue.Consensus.DotNext;
 
 /// <summary>
 /// A request for the entries after the sender's commit index, from a member that DotNext does not replicate to
-/// (docs/internals/raft-messages.md).
+/// (docs/internals/protocols/raft-messages.md).
 /// </summary>
 /// <param name="Commit">The highest index that is committed and flushed on the sender.</param>
 /// <param name="Verified">The highest flushed index known to match the log of the leader of <paramref name="Term"/>.</param>

@@ -17,7 +17,7 @@ namespace GoQueue.Consensus.DotNext;
 internal sealed class PeerStreams(IPeerTransport? peers, MemberId self, ILogger logger) : IConnectionListenerFactory, IConnectionFactory, IConnectionListener
 {
     /// <summary>
-    /// The size of a chunk header: version, flags, target incarnation and stream number (docs/internals/raft-messages.md).
+    /// The size of a chunk header: version, flags, target incarnation and stream number (docs/internals/protocols/raft-messages.md).
     /// </summary>
     public const int HeaderSize = 1 + 1 + 16 + 8;
 

@@ -56,7 +56,7 @@ public sealed record Genesis(string ClusterId, IReadOnlyList<QuorumMember> Voter
         return IsOrdered(Voters) && IsOrdered(Learners) ? null : Invalid("the members of a genesis are ordered by node id");
     }
 
-    /// <summary>Writes the genesis in its wire and storage format (docs/internals/raft-log.md). It must be valid.</summary>
+    /// <summary>Writes the genesis in its wire and storage format (docs/internals/formats/raft-log.md). It must be valid.</summary>
     public void Write(IBufferWriter<byte> destination)
     {
         Invariant.Check(Validate() is null, "a genesis is validated before it is written");

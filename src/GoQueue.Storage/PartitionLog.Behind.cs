@@ -8,7 +8,7 @@ namespace GoQueue.Storage;
 /// <content>
 /// Background work after a roll: trim the sealed segment, flush its indexes, move the checkpoint to the new segment and write a state
 /// snapshot. None of this makes a record durable, so appends do not wait for it. The checkpoint stays in the sealed segment until that is
-/// complete; after a crash, recovery scans the segment and finishes the work (docs/internals/segment.md).
+/// complete; after a crash, recovery scans the segment and finishes the work (docs/internals/formats/segment.md).
 /// </content>
 public sealed partial class PartitionLog
 {

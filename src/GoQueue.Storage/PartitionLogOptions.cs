@@ -35,7 +35,7 @@ public sealed record PartitionLogOptions
 
     /// <summary>
     /// The maximum preallocation step of the active segment. Flushing a growing file costs twice as much (measured in
-    /// docs/internals/segment.md). The step doubles from 64 KiB up to this value. Default 16 MiB; 0 disables preallocation.
+    /// docs/internals/formats/segment.md). The step doubles from 64 KiB up to this value. Default 16 MiB; 0 disables preallocation.
     /// </summary>
     public int ReserveBytes { get; init; } = 16 * 1024 * 1024;
 

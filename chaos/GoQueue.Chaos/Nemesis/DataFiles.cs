@@ -2,7 +2,7 @@ using GoQueue.Harness;
 
 namespace GoQueue.Chaos.Nemesis;
 
-/// <summary>Finds the files of a data directory by kind (docs/internals/data-directory.md, segment.md, raft-log.md).</summary>
+/// <summary>Finds the files of a data directory by kind (docs/internals/formats/data-directory.md, segment.md, raft-log.md).</summary>
 internal static class DataFiles
 {
     private const int HeaderBytes = 61;

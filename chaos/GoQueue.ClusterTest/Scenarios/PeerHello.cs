@@ -3,7 +3,7 @@ using System.Numerics;
 
 namespace GoQueue.ClusterTest.Scenarios;
 
-/// <summary>Builds peer handshakes from the byte layout in docs/internals/peer-protocol.md.</summary>
+/// <summary>Builds peer handshakes from the byte layout in docs/internals/protocols/peer-protocol.md.</summary>
 internal static class PeerHello
 {
     public const int NoCommonVersion = 2;

@@ -6,7 +6,7 @@ using GoQueue.History.Events;
 
 namespace GoQueue.History.Format;
 
-/// <summary>Converts events to and from JSON lines, as specified in docs/internals/history.md.</summary>
+/// <summary>Converts events to and from JSON lines, as specified in docs/internals/testing/history.md.</summary>
 public static class HistoryFormat
 {
     /// <summary>The format name in the header line.</summary>

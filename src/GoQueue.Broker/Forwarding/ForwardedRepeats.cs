@@ -5,7 +5,7 @@ using GoQueue.Core;
 namespace GoQueue.Broker.Forwarding;
 
 /// <summary>
-/// Encodes the duplicate messages of a forwarded publish, which follow the response header (docs/internals/forwarding.md).
+/// Encodes the duplicate messages of a forwarded publish, which follow the response header (docs/internals/protocols/forwarding.md).
 /// </summary>
 internal static class ForwardedRepeats
 {

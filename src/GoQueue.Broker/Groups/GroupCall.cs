@@ -6,7 +6,7 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Groups;
 
-/// <summary>A request to a group's coordinator, local or remote (docs/internals/group-calls.md).</summary>
+/// <summary>A request to a group's coordinator, local or remote (docs/internals/protocols/group-calls.md).</summary>
 /// <param name="MetadataVersion">The sender's metadata version. The coordinator catches up to it before rejecting the request.</param>
 internal abstract record GroupCall(GroupId Group, long MetadataVersion)
 {

@@ -4,7 +4,7 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Broker.Groups;
 
-/// <summary>Encodes rebalance steps and their responses for the peer protocol (docs/internals/group-calls.md).</summary>
+/// <summary>Encodes rebalance steps and their responses for the peer protocol (docs/internals/protocols/group-calls.md).</summary>
 internal static class RoundFields
 {
     private const byte Offer = 1;

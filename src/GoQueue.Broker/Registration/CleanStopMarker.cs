@@ -6,7 +6,7 @@ namespace GoQueue.Broker.Registration;
 
 /// <summary>
 /// The clean-shutdown marker, which records that everything was flushed and under which broker epoch (L3). It is written last and deleted
-/// before the next registration, so it covers exactly one shutdown. Format: docs/internals/clean-stop.md.
+/// before the next registration, so it covers exactly one shutdown. Format: docs/internals/formats/clean-stop.md.
 /// </summary>
 internal static class CleanStopMarker
 {

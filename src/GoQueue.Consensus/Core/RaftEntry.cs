@@ -1,6 +1,6 @@
 namespace GoQueue.Consensus.Core;
 
-/// <summary>The type of a Raft log entry. The numbers are part of the formats (docs/internals/raft-log.md).</summary>
+/// <summary>The type of a Raft log entry. The numbers are part of the formats (docs/internals/formats/raft-log.md).</summary>
 internal enum RaftEntryKind : byte
 {
     /// <summary>The first entry of every term: committing it commits everything before (paper section 8).</summary>

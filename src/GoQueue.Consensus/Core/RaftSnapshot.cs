@@ -38,7 +38,7 @@ internal sealed class RaftSnapshot
     /// <summary>The serialized state machine; opaque to Raft.</summary>
     public ReadOnlyMemory<byte> State { get; }
 
-    /// <summary>The whole snapshot file, used both on disk and in transfers (docs/internals/raft-log.md).</summary>
+    /// <summary>The whole snapshot file, used both on disk and in transfers (docs/internals/formats/raft-log.md).</summary>
     public ReadOnlyMemory<byte> Bytes { get; }
 
     /// <summary>The checksum of the whole file.</summary>

@@ -6,7 +6,7 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Consensus.Encoding;
 
-/// <summary>Encodes a member's requests to the leader and their responses, version 1 (docs/internals/raft-messages.md).</summary>
+/// <summary>Encodes a member's requests to the leader and their responses, version 1 (docs/internals/protocols/raft-messages.md).</summary>
 internal static class PeerCalls
 {
     public const int MaxCommands = 1 << 16;

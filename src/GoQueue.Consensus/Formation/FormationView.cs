@@ -16,7 +16,7 @@ public sealed record FormationView(NodeId Node, Guid Incarnation, string Host, i
 {
     private const byte Version = 1;
 
-    /// <summary>Layout: docs/internals/formation.md.</summary>
+    /// <summary>Layout: docs/internals/protocols/formation.md.</summary>
     public SharedBuffer Encode()
     {
         ArrayBufferWriter<byte> to = new();

@@ -57,7 +57,7 @@ public readonly ref struct RecordBatchHeader
 
     public bool IsTransactional => (Attributes & RecordBatchLayout.TransactionalBit) != 0;
 
-    /// <summary>Whether the batch holds state records (docs/internals/record-batch.md), which consumers never see.</summary>
+    /// <summary>Whether the batch holds state records (docs/internals/formats/record-batch.md), which consumers never see.</summary>
     public bool IsControl => (Attributes & RecordBatchLayout.ControlBit) != 0;
 
     /// <summary>Whether the batch's messages are deduplicated by their ids.</summary>

@@ -6,7 +6,7 @@ using GoQueue.Metadata.Commands;
 
 namespace GoQueue.Metadata.Encoding;
 
-/// <summary>Encodes API keys and ACLs (docs/internals/metadata-commands.md).</summary>
+/// <summary>Encodes API keys and ACLs (docs/internals/formats/metadata-commands.md).</summary>
 internal static class AccessFields
 {
     private const int SmallestKey = 2 + AccessKey.IdLength + 4 + 4 + 2 + 8 + 8 + 4 + AccessKey.SaltLength + 4 + AccessKey.HashLength + 4;

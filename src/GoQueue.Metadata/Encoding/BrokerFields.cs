@@ -8,7 +8,7 @@ using GoQueue.Metadata.Commands;
 
 namespace GoQueue.Metadata.Encoding;
 
-/// <summary>Encodes brokers and their endpoints (docs/internals/metadata-commands.md).</summary>
+/// <summary>Encodes brokers and their endpoints (docs/internals/formats/metadata-commands.md).</summary>
 internal static class BrokerFields
 {
     private const int SmallestBroker = 2 + 16 + 8 + (3 * 6) + 2 + 1;

@@ -8,7 +8,7 @@ using GoQueue.Metadata.Transactions;
 
 namespace GoQueue.Metadata.Encoding;
 
-/// <summary>Deleted topics in commands and snapshots (docs/internals/metadata-commands.md, metadata-snapshot.md).</summary>
+/// <summary>Deleted topics in commands and snapshots (docs/internals/formats/metadata-commands.md, metadata-snapshot.md).</summary>
 internal static class DeletedTopicFields
 {
     private const int SmallestMarker = 16 + 4 + 8 + 2 + 1 + 1;

@@ -6,7 +6,7 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Metadata.Encoding;
 
-/// <summary>The event history of a snapshot (docs/internals/metadata-snapshot.md).</summary>
+/// <summary>The event history of a snapshot (docs/internals/formats/metadata-snapshot.md).</summary>
 internal static class EventFields
 {
     private const int SmallestEvent = 8 + 1 + 16 + 4 + 2 + 2 + 4 + 1;

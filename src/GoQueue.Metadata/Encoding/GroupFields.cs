@@ -7,7 +7,7 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Metadata.Encoding;
 
-/// <summary>Members and owners in commands and snapshots (docs/internals/metadata-commands.md).</summary>
+/// <summary>Members and owners in commands and snapshots (docs/internals/formats/metadata-commands.md).</summary>
 internal static class GroupFields
 {
     private const int SmallestMember = 4 + 16 + 2 + 2 + 4 + 4;

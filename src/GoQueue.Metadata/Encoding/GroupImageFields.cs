@@ -7,7 +7,7 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Metadata.Encoding;
 
-/// <summary>The groups of a snapshot (docs/internals/metadata-snapshot.md).</summary>
+/// <summary>The groups of a snapshot (docs/internals/formats/metadata-snapshot.md).</summary>
 internal static class GroupImageFields
 {
     private const int SmallestGroup = 16 + 2 + 3 + 8 + 1 + 4 + 8 + 4 + 8 + 2 + 8 + 4 + 4 + 4;

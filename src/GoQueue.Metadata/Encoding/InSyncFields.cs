@@ -5,7 +5,7 @@ using GoQueue.Metadata.Commands;
 
 namespace GoQueue.Metadata.Encoding;
 
-/// <summary>Encodes a leader's ISR proposal (docs/internals/metadata-commands.md).</summary>
+/// <summary>Encodes a leader's ISR proposal (docs/internals/formats/metadata-commands.md).</summary>
 internal static class InSyncFields
 {
     public static void WriteInSync(this IBufferWriter<byte> to, AlterInSyncCommand alter)

@@ -6,7 +6,7 @@ using GoQueue.Metadata.Jobs;
 
 namespace GoQueue.Metadata.Encoding;
 
-/// <summary>Jobs in commands and snapshots (docs/internals/metadata-commands.md, metadata-snapshot.md).</summary>
+/// <summary>Jobs in commands and snapshots (docs/internals/formats/metadata-commands.md, metadata-snapshot.md).</summary>
 internal static class JobFields
 {
     private const int SmallestJob = 8 + 8 + 1 + 4 + 1;

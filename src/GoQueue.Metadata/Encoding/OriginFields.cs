@@ -5,7 +5,7 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Metadata.Encoding;
 
-/// <summary>Encodes the origins of added partitions in snapshots (docs/internals/metadata-snapshot.md).</summary>
+/// <summary>Encodes the origins of added partitions in snapshots (docs/internals/formats/metadata-snapshot.md).</summary>
 internal static class OriginFields
 {
     private const int Size = 4 + 4 + 8 + 8;

@@ -7,7 +7,7 @@ using GoQueue.Metadata.Schemas;
 
 namespace GoQueue.Metadata.Encoding;
 
-/// <summary>Schemas and subjects in commands and snapshots (docs/internals/metadata-commands.md, metadata-snapshot.md).</summary>
+/// <summary>Schemas and subjects in commands and snapshots (docs/internals/formats/metadata-commands.md, metadata-snapshot.md).</summary>
 internal static class SchemaFields
 {
     private const int MaxBytesPerCharacter = 3; // UTF-8 bytes per UTF-16 code unit.

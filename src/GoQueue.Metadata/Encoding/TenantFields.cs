@@ -6,7 +6,7 @@ using GoQueue.Metadata.Tenants;
 
 namespace GoQueue.Metadata.Encoding;
 
-/// <summary>Tenants (docs/internals/metadata-commands.md).</summary>
+/// <summary>Tenants (docs/internals/formats/metadata-commands.md).</summary>
 internal static class TenantFields
 {
     private enum ChangeKind : byte

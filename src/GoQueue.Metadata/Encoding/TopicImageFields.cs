@@ -7,7 +7,7 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Metadata.Encoding;
 
-/// <summary>Whole topics in snapshots (docs/internals/metadata-snapshot.md).</summary>
+/// <summary>Whole topics in snapshots (docs/internals/formats/metadata-snapshot.md).</summary>
 internal static class TopicImageFields
 {
     public const int SmallestTopic = 16 + 2 + 8 + 8;

@@ -7,7 +7,7 @@ using GoQueue.Metadata.Transactions;
 
 namespace GoQueue.Metadata.Encoding;
 
-/// <summary>Transactions in commands and snapshots (docs/internals/metadata-commands.md, metadata-snapshot.md).</summary>
+/// <summary>Transactions in commands and snapshots (docs/internals/formats/metadata-commands.md, metadata-snapshot.md).</summary>
 internal static class TransactionFields
 {
     private const int SmallestChange = 1 + 8 + 2;

@@ -5,7 +5,7 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Partitions.MessageIds;
 
-/// <summary>Encodes the in-memory message ids at the end of their snapshot section (docs/internals/partition-state.md).</summary>
+/// <summary>Encodes the in-memory message ids at the end of their snapshot section (docs/internals/formats/partition-state.md).</summary>
 internal static class IdSection
 {
     public const short Version = 2;

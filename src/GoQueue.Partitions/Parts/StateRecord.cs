@@ -3,7 +3,7 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Partitions.Parts;
 
-/// <summary>A record of a control batch. All types with their bytes are in docs/internals/state-records.md.</summary>
+/// <summary>A record of a control batch. All types with their bytes are in docs/internals/formats/state-records.md.</summary>
 /// <param name="offset">The record's offset.</param>
 /// <param name="type">One of <see cref="StateRecordTypes"/>.</param>
 /// <param name="time">The leader's clock when it decided.</param>

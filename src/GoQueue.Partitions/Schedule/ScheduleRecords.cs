@@ -6,7 +6,7 @@ using GoQueue.Partitions.Parts;
 
 namespace GoQueue.Partitions.Schedule;
 
-/// <summary>The state records of scheduled messages (docs/internals/state-records.md). The caller owns the reference.</summary>
+/// <summary>The state records of scheduled messages (docs/internals/formats/state-records.md). The caller owns the reference.</summary>
 public static class ScheduleRecords
 {
     /// <summary>Builds the records for delayed messages. Each message is identified by its record's offset.</summary>

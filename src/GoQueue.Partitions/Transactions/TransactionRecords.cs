@@ -7,7 +7,7 @@ using GoQueue.Partitions.Producers;
 
 namespace GoQueue.Partitions.Transactions;
 
-/// <summary>The state records of transactions (docs/internals/state-records.md). The caller owns the reference.</summary>
+/// <summary>The state records of transactions (docs/internals/formats/state-records.md). The caller owns the reference.</summary>
 public static class TransactionRecords
 {
     /// <summary>The coordinator epoch field of Kafka's marker format, which is unused here.</summary>

@@ -8,7 +8,7 @@ using GoQueue.Partitions.MessageIds;
 
 namespace GoQueue.Partitions.Transactions;
 
-/// <summary>Bytes of the transactions in a snapshot (docs/internals/partition-state.md).</summary>
+/// <summary>Bytes of the transactions in a snapshot (docs/internals/formats/partition-state.md).</summary>
 internal static class TransactionSection
 {
     public const short Version = 2;

@@ -9,7 +9,7 @@ public readonly record struct PendingManifest(short Part, long First, long Last,
 
 /// <summary>
 /// Encodes the requests for a snapshot's pending file list and for a chunk of one file (<c>SegmentFetch</c>, kinds 4 and 5;
-/// docs/internals/replica-fetch.md). Chunk responses use the segment chunk format.
+/// docs/internals/protocols/replica-fetch.md). Chunk responses use the segment chunk format.
 /// </summary>
 public static class PendingFetchCodec
 {

@@ -4,7 +4,7 @@ using GoQueue.Core.Fields;
 namespace GoQueue.Replication.Wire;
 
 /// <summary>
-/// Encodes replica fetch requests and response headers (docs/internals/replica-fetch.md). Decoding is safe for any input and rejects
+/// Encodes replica fetch requests and response headers (docs/internals/protocols/replica-fetch.md). Decoding is safe for any input and rejects
 /// non-canonical data.
 /// </summary>
 public static class ReplicaFetchCodec
@@ -14,7 +14,7 @@ public static class ReplicaFetchCodec
 
     /// <summary>
     /// Version 1 lacked a position's state byte, and version 2 sent the follower's first offset instead of its promised start. Neither was
-    /// released, so both are rejected (docs/internals/peer-protocol.md).
+    /// released, so both are rejected (docs/internals/protocols/peer-protocol.md).
     /// </summary>
     private const byte RequestVersion = 3;
 

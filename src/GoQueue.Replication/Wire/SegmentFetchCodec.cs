@@ -12,7 +12,7 @@ public readonly record struct SegmentAsker(TopicPartition Partition, LeaderEpoch
 public readonly record struct SegmentManifest(Offset BaseOffset, Offset EndOffset, long SizeBytes, uint Checksum);
 
 /// <summary>
-/// Encodes segment manifest and chunk messages (docs/internals/replica-fetch.md). Decoding is safe for any input and rejects non-canonical
+/// Encodes segment manifest and chunk messages (docs/internals/protocols/replica-fetch.md). Decoding is safe for any input and rejects non-canonical
 /// data.
 /// </summary>
 public static class SegmentFetchCodec

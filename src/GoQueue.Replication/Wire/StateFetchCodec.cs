@@ -24,7 +24,7 @@ public readonly record struct StateFetchResponse(Offset LogStart, Offset At, lon
     public required Offset EpochBeganAt { get; init; }
 }
 
-/// <summary>Encodes snapshot fetch requests and responses (docs/internals/replica-fetch.md).</summary>
+/// <summary>Encodes snapshot fetch requests and responses (docs/internals/protocols/replica-fetch.md).</summary>
 public static class StateFetchCodec
 {
     /// <summary>Bytes of the response head.</summary>

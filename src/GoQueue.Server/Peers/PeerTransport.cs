@@ -9,7 +9,7 @@ using GoQueue.Server.Peers.Protocol;
 namespace GoQueue.Server.Peers;
 
 /// <summary>
-/// The production <see cref="IPeerTransport"/>: three framed TCP connections per link (docs/internals/peer-protocol.md). Handlers may be
+/// The production <see cref="IPeerTransport"/>: three framed TCP connections per link (docs/internals/protocols/peer-protocol.md). Handlers may be
 /// registered before or after <see cref="StartAsync"/>.
 /// </summary>
 internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable

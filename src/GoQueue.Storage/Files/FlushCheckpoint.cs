@@ -8,7 +8,7 @@ namespace GoQueue.Storage.Files;
 /// <param name="End">The first offset that may not be flushed.</param>
 /// <param name="SegmentBase">The base offset of the segment that contains the end offset.</param>
 /// <param name="Position">The byte position of the end offset in its segment.</param>
-/// <param name="UnflushedWindow">The maximum number of bytes written between two flushes (docs/internals/checkpoint.md).</param>
+/// <param name="UnflushedWindow">The maximum number of bytes written between two flushes (docs/internals/formats/checkpoint.md).</param>
 internal readonly record struct CheckpointEntry(Offset End, Offset SegmentBase, long Position, int UnflushedWindow);
 
 /// <summary>

@@ -6,7 +6,7 @@ using GoQueue.Storage.Files;
 
 namespace GoQueue.Storage.Pending;
 
-/// <summary>The byte layout of pending files (docs/internals/pending-files.md). Readers treat all input as untrusted.</summary>
+/// <summary>The byte layout of pending files (docs/internals/formats/pending-files.md). Readers treat all input as untrusted.</summary>
 internal static class PendingLayout
 {
     public const int HeaderSize = 52;

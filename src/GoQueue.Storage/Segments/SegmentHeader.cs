@@ -7,7 +7,7 @@ using GoQueue.Storage.Files;
 namespace GoQueue.Storage.Segments;
 
 /// <summary>
-/// The first 4096 bytes of a segment file, with the log identity and base offset (docs/internals/segment.md). It fills a whole block, so
+/// The first 4096 bytes of a segment file, with the log identity and base offset (docs/internals/formats/segment.md). It fills a whole block, so
 /// that the data after it is aligned for direct I/O.
 /// </summary>
 /// <remarks>

@@ -17,7 +17,7 @@ internal readonly record struct IndexEntry(long Key, int Value);
 /// index is searched on disk and uses no memory. The index is only a hint: readers verify the batch that they find, so a missing or corrupt
 /// entry causes a longer scan, never a wrong result.
 /// </summary>
-/// <remarks>One writer; look-ups from any thread. File: 24-byte header, then 16-byte entries (docs/internals/index.md).</remarks>
+/// <remarks>One writer; look-ups from any thread. File: 24-byte header, then 16-byte entries (docs/internals/formats/index.md).</remarks>
 internal sealed class SparseIndex : IDisposable
 {
     public const int HeaderSize = 24;

@@ -26,7 +26,7 @@ internal enum TopicAction : byte
 }
 
 /// <summary>
-/// An operation on a topic or its settings, which form one object. Errors that reveal the state count as reads; docs/internals/history.md
+/// An operation on a topic or its settings, which form one object. Errors that reveal the state count as reads; docs/internals/testing/history.md
 /// lists them.
 /// </summary>
 /// <param name="Key">Setting; null where it is about the topic itself.</param>

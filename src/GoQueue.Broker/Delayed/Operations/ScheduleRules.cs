@@ -5,7 +5,7 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Broker.Delayed.Operations;
 
-/// <summary>Encodes a schedule's recurrence rule for state records and peer requests (docs/internals/state-records.md).</summary>
+/// <summary>Encodes a schedule's recurrence rule for state records and peer requests (docs/internals/formats/state-records.md).</summary>
 internal static class ScheduleRules
 {
     private const int MaxText = 1000;

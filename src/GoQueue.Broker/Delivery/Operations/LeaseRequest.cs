@@ -7,7 +7,7 @@ using GoQueue.Metadata.Groups;
 
 namespace GoQueue.Broker.Delivery.Operations;
 
-/// <summary>A request to lease messages from a partition leader (docs/internals/operations.md).</summary>
+/// <summary>A request to lease messages from a partition leader (docs/internals/protocols/operations.md).</summary>
 /// <param name="Epoch">The assignment epoch in an exclusive group; 0 in a shared group.</param>
 /// <param name="Start">The start position if the group has no offset in this partition.</param>
 /// <param name="MaxInFlight">The consumer's limit on leased messages across all partitions of this leader.</param>

@@ -5,7 +5,7 @@ using GoQueue.Core.Peers;
 
 namespace GoQueue.Server.Peers.Protocol;
 
-/// <summary>The 24 bytes before every payload (docs/internals/peer-protocol.md). Integers are big-endian.</summary>
+/// <summary>The 24 bytes before every payload (docs/internals/protocols/peer-protocol.md). Integers are big-endian.</summary>
 /// <param name="Length">Bytes of the payload.</param>
 /// <param name="Correlation">Matches a reply to its request; zero for other frames.</param>
 /// <param name="PayloadCrc">CRC-32C of the payload.</param>

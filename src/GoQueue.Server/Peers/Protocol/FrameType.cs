@@ -1,6 +1,6 @@
 namespace GoQueue.Server.Peers.Protocol;
 
-/// <summary>The type of a frame. The values are part of the peer protocol (docs/internals/peer-protocol.md).</summary>
+/// <summary>The type of a frame. The values are part of the peer protocol (docs/internals/protocols/peer-protocol.md).</summary>
 internal enum FrameType : byte
 {
     None = 0,

@@ -41,13 +41,13 @@ internal sealed record Welcome(ushort Version, PeerIdentity? Sender, RefusalReas
 
 /// <summary>
 /// Encodes and decodes the hello and welcome messages. Their first 16 bytes mean the same in every version, and readers ignore unknown
-/// trailing fields, so a version mismatch can always be reported (docs/internals/peer-protocol.md).
+/// trailing fields, so a version mismatch can always be reported (docs/internals/protocols/peer-protocol.md).
 /// </summary>
 internal static class Greeting
 {
     /// <summary>
     /// The highest supported protocol version. It covers all messages between nodes, not only the framing. For a change that older nodes
-    /// cannot read, increment it (once per release) and add a row to the table in docs/internals/peer-protocol.md.
+    /// cannot read, increment it (once per release) and add a row to the table in docs/internals/protocols/peer-protocol.md.
     /// </summary>
     public const ushort Version = 2;
 

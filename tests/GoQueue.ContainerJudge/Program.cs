@@ -1,8 +1,0 @@
-using GoQueue.ContainerJudge;
-
-// The image as its users run it; see tests/judges/container.
-string image = args is [string name] ? name : throw new ArgumentException("usage: GoQueue.ContainerJudge IMAGE");
-await OneNode.KeepsMessagesAsync(image);
-await OneNode.WorksInLittleMemoryAsync(image);
-await OneNode.NamesFolderOfAnotherUserAsync(image);
-await ThreeNodes.RestartInTurnAsync(image);

@@ -1,0 +1,86 @@
+# Compares GoQueue with brokers from Debian's packages: the same message size, on loopback, with the data on the same disk.
+# shellcheck shell=bash disable=SC2154
+
+peer=
+
+peer_rounds() { # Brokers take turns, because the machine's speed drifts from minute to minute. Each round starts with the next broker.
+  local order=("$@") round name status=0 folder=$data/peer port=$((20000 + RANDOM % 10000))
+  local peer_load=$root/tests/benchmarks/GoQueue.PeerLoad/bin/Release/net10.0/GoQueue.PeerLoad.dll
+  export RUNLEVEL=1 # installing a package does not start its service
+  need nats-server && need redis-server && need redis-benchmark redis-tools || return 1
+  [[ " $* " != *' rabbitmq '* ]] || need rabbitmq-server || return 1
+  [ -f "$peer_load" ] || dotnet build "$root/tests/benchmarks/GoQueue.PeerLoad" -c Release --nologo -v q >"$scratch/peers.build" 2>&1 || { tail "$scratch/peers.build"; return 1; }
+  fact version.nats "$(nats-server --version | grep -o '[0-9.]*$')"
+  fact version.redis "$(redis-server --version | grep -oE 'v=[0-9.]+' | cut -c3-)"
+  for ((round = 0; round < repeats; round++)); do
+    raw_disk || status=1
+    for name in "${order[@]}"; do
+      stop_broker
+      rm -rf "$data" && mkdir -p "$folder" && sync -f "$folder" # the previous broker's dirty pages must not slow this one
+      "publish_$name" || { note "  failed: $name"; status=1; }
+      stop_peer
+    done
+    order=("${order[@]:1}" "${order[0]}")
+  done
+  return $status
+}
+
+raw_disk() {
+  local began mebibytes=$((seconds * 128))
+  stop_broker
+  rm -rf "$data" && mkdir -p "$data" && sync -f "$data"
+  "$here/flush-probe.py" "$data" 2 >"$scratch/result.json" && sample_of disk.flush .p50Ms || return 1
+  began=$(date +%s%N)
+  dd if=/dev/zero of="$data/raw" bs=1M count=$mebibytes oflag=direct,dsync status=none || return 1
+  sample disk.write $((mebibytes * 1048576 * 1000 / ($(date +%s%N) - began)))
+}
+
+await_peer() {
+  for _ in $(seq 600); do
+    kill -0 "$peer" 2>/dev/null || return 1
+    (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null && return 0
+    sleep 0.1
+  done
+  return 1
+}
+
+stop_peer() {
+  [ -z "$peer" ] || { kill "$peer" 2>/dev/null; wait "$peer"; }
+  peer=
+}
+
+peer_sample() { [ "${2:-0}" -gt 0 ] && sample "publish.$1" "$2"; }
+
+publish_goqueue() { fresh && load produce --duration "${seconds}s" --warm-up 3s && sample_of publish.one .result.messagesPerSecond; }
+
+publish_nats() {
+  nats-server -a 127.0.0.1 -p "$port" -js -sd "$folder" >"$scratch/nats.log" 2>&1 &
+  peer=$!
+  await_peer && peer_sample nats "$(dotnet "$peer_load" nats "$port" "$seconds")"
+}
+
+publish_redis_always() { publish_redis always; }
+publish_redis_everysec() { publish_redis everysec; }
+
+publish_redis() {
+  redis-server --bind 127.0.0.1 --port "$port" --dir "$folder" --save '' --appendonly yes --appendfsync "$1" >"$scratch/redis.log" 2>&1 &
+  peer=$!
+  await_peer && peer_sample "redis.$1" "$(redis-benchmark -h 127.0.0.1 -p "$port" -c 16 -P 256 -n $((seconds * 100000)) --csv \
+    XADD bench '*' m "$(head -c 1024 /dev/zero | tr '\0' x)" | awk -F'"' 'END { printf "%d", $4 }')"
+}
+
+publish_rabbitmq() {
+  local rate=''
+  chmod 700 "$folder"
+  fact version.rabbitmq "$(dpkg-query -W -f '${source:Upstream-Version}' rabbitmq-server)"
+  (
+    export HOME=$folder RABBITMQ_NODENAME=bench@localhost RABBITMQ_NODE_IP_ADDRESS=127.0.0.1 RABBITMQ_NODE_PORT=$port RABBITMQ_DIST_PORT=$((port + 1)) RABBITMQ_MNESIA_BASE=$folder \
+      RABBITMQ_LOG_BASE=$folder RABBITMQ_ENABLED_PLUGINS_FILE=$folder/plugins RABBITMQ_PID_FILE=$folder/pid ERL_EPMD_ADDRESS=127.0.0.1 ERL_EPMD_PORT=$((port + 2)) RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS='-kernel inet_dist_use_interface {127,0,0,1}'
+    exec /usr/lib/rabbitmq/bin/rabbitmq-server
+  ) >"$scratch/rabbitmq.log" 2>&1 &
+  peer=$!
+  await_peer && sleep 2 && rate=$(dotnet "$peer_load" rabbitmq "$port" "$seconds")
+  kill "$(cat "$folder/pid")" && wait "$peer"
+  ERL_EPMD_PORT=$((port + 2)) epmd -kill >"$scratch/epmd.log"
+  peer_sample rabbitmq "$rate"
+}

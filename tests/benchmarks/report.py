@@ -1,0 +1,185 @@
+#!/usr/bin/env python3
+"""Prints the samples of tests/benchmarks/run as Markdown tables.
+
+usage: report.py SAMPLES [ROOT]      with ROOT, also updates ROOT/docs/benchmarks.md, its charts and the summary in ROOT/README.md
+"""
+import json
+import math
+import re
+import statistics
+import sys
+from collections import defaultdict
+from pathlib import Path
+
+from charts import Bar, bar_chart
+
+THROUGHPUT = [
+    ("publish.one", "Publish, 1 node", "msg/s"),
+    ("publish.three", "Publish, 3 nodes", "msg/s"),
+    ("consume", "Consume from the start of the log, 1 node", "msg/s"),
+    ("queue", "Receive and acknowledge from a queue, 1 node", "msg/s"),
+    ("transactions", "Transactions of 10 messages, 32 producers, 3 nodes", "transactions/s"),
+]
+LATENCY = [
+    ("latency.one", "Publish at 100,000 msg/s, 1 node, linger 0"),
+    ("latency.three", "Publish at 20,000 msg/s, 3 nodes"),
+    ("latency.commit", "Commit a transaction at full load, 3 nodes"),
+]
+FAILOVER = [
+    ("failover.leader", "Partition leader"),
+    ("failover.controller", "Partition leader that is also the controller"),
+]
+PEERS = [
+    ("publish.nats", "NATS JetStream", "nats", "no fsync before ack"),
+    ("publish.redis.always", "Redis Streams", "redis", "fsync before ack"),
+    ("publish.redis.everysec", "Redis Streams", "redis", "fsync every second"),
+    ("publish.rabbitmq", "RabbitMQ quorum queue", "rabbitmq", "fsync before ack"),
+]
+
+
+def number(value: float) -> str:
+    """Rounds to three significant digits, or two below 10. Runs differ by more than that."""
+    if value <= 0:
+        return "0"
+    decimals = (1 if value < 10 else 2) - math.floor(math.log10(value))
+    return f"{round(value, decimals):,.{max(decimals, 0)}f}"
+
+
+def ratio(ours: list[float], theirs: list[float]) -> str | None:
+    """The range of the per-round ratios, or None if that range is wider than the effect or includes 1."""
+    if len(ours) != len(theirs) or len(ours) < 2:
+        return None
+    ratios = [one / other for one, other in zip(ours, theirs)]
+    low, high = min(ratios), max(ratios)
+    if low <= 1 <= high or high - low > abs(statistics.median(ratios) - 1):
+        return None
+    return " to ".join(dict.fromkeys([number(low), number(high)])) + " times"
+
+
+def section(title: str, header: list[str], rows: list[list[str]], image: str = "") -> str:
+    if not rows:
+        return ""
+    table = "".join(f"| {' | '.join(row)} |\n" for row in [header, ["---"] * len(header), *rows])
+    return f"### {title}\n\n{table}\n{image}"
+
+
+class Report:
+    def __init__(self, samples: Path) -> None:
+        self.values: dict[str, list[float]] = defaultdict(list)
+        self.facts: dict[str, str] = {}
+        for line in samples.read_text(encoding="utf-8").splitlines():
+            sample = json.loads(line)
+            if isinstance(sample["value"], str):
+                self.facts[sample["name"]] = sample["value"]
+            else:
+                self.values[sample["name"]].append(sample["value"])
+
+    def has(self, *names: str) -> bool:
+        return all(self.values[name] for name in names)
+
+    def median(self, name: str) -> str:
+        return number(statistics.median(self.values[name]))
+
+    def cell(self, name: str) -> str:
+        return f"{self.median(name)} ({number(min(self.values[name]))} to {number(max(self.values[name]))})"
+
+    def bar(self, name: str, label: str, is_peer: bool = False) -> Bar:
+        values = self.values[name]
+        return Bar(label, min(values), statistics.median(values), max(values), self.median(name), is_peer)
+
+    def peers(self) -> list[tuple[str, str, str]]:
+        return [
+            (name, f"{title} {self.facts[f'version.{product}']}", durability)
+            for name, title, product, durability in PEERS
+            if self.has(name)
+        ]
+
+    def charts(self) -> dict[str, tuple[str, list[Bar]]]:
+        """The title and the bars of each chart, by file name."""
+        publish = [self.bar("publish.one", "GoQueue.Raft, fsync before ack")] if self.has("publish.one") else []
+        publish += [self.bar(name, f"{title}, {durability}", is_peer=True) for name, title, durability in self.peers()]
+        latency = [self.bar(f"{name}.p99", label) for name, label in LATENCY if self.has(f"{name}.p99")]
+        failover = [self.bar(name, label) for name, label in FAILOVER if self.has(name)]
+        charts = {
+            "bench-publish.svg": ("Publish throughput on one node, in 1 KiB messages per second", publish),
+            "bench-latency.svg": ("Latency until acknowledged, p99 in milliseconds", latency),
+            "bench-failover.svg": ("Write interruption after SIGKILL, in milliseconds", failover),
+        }
+        return {file: chart for file, chart in charts.items() if chart[1]}
+
+    def markdown(self, with_charts: bool) -> str:
+        images = {file: f"![{title}](images/{file})\n\n" for file, (title, _) in self.charts().items() if with_charts}
+        setup = [["Machine", self.facts["machine"]], ["Software", self.facts["software"]]]
+        warm_up = f", after a warm-up of {self.facts['warm-up']} s for latency and transactions" if "warm-up" in self.facts else ""
+        setup.append(["Runs", f"{self.facts['repeats']} per row; timed loads last {self.facts['seconds']} s{warm_up}"])
+        if "engine" in self.facts:
+            setup.append(["Metadata engine of the cluster", f"`{self.facts['engine']}`"])
+        if self.has("disk.write", "disk.flush"):
+            setup.append(["Raw disk rate", f"{self.cell('disk.write')} MB/s"])
+            setup.append(["Raw fsync latency, p50", f"{self.cell('disk.flush')} ms"])
+        if "failed" in self.facts:
+            setup.append(["Failed or incomplete", self.facts["failed"]])
+        throughput = [[label, f"{self.cell(name)} {unit}"] for name, label, unit in THROUGHPUT if self.has(name)]
+        latency = [[label, self.cell(f"{name}.p50"), self.cell(f"{name}.p99")] for name, label in LATENCY if self.has(f"{name}.p99")]
+        failover = [[label, self.cell(name)] for name, label in FAILOVER if self.has(name)]
+        peers = [
+            [title, durability, self.cell(name), ratio(self.values["publish.one"], self.values[name]) or "inconclusive"]
+            for name, title, durability in self.peers()
+        ]
+        return "".join([
+            section("Setup", ["Item", "Value"], setup),
+            section("Throughput", ["Workload", "Rate"], throughput),
+            section("Latency", ["Workload", "p50 (ms)", "p99 (ms)"], latency, images.get("bench-latency.svg", "")),
+            section("Failover", ["Killed node", "Write interruption (ms)"], failover, images.get("bench-failover.svg", "")),
+            section(
+                "Comparison with other brokers",
+                ["Broker", "Durability", "Publish (msg/s)", "GoQueue.Raft on 1 node, relative"],
+                peers,
+                images.get("bench-publish.svg", ""),
+            ),
+        ])
+
+    def summary(self) -> str:
+        """The headline figures for the README."""
+        lines = []
+        if self.has("publish.one", "publish.three"):
+            lines.append(
+                "- With an fsync before every acknowledgement, "
+                f"one node accepts {self.median('publish.one')} messages of 1 KiB per second.\n"
+                f"  Three replicating nodes accept {self.median('publish.three')}. "
+                f"The nodes and the client share {self.facts['cores']} cores and one disk."
+            )
+        if versus_nats := ratio(self.values["publish.one"], self.values["publish.nats"]):
+            lines.append(
+                f"- In {self.facts['repeats']} interleaved rounds, one node reached {versus_nats} the rate of "
+                f"NATS JetStream {self.facts['version.nats']}, which does not fsync before it acknowledges."
+            )
+        if self.has("failover.leader", "failover.controller"):
+            lines.append(
+                f"- Killing a partition leader interrupts writes for {self.median('failover.leader')} ms, "
+                f"or for {self.median('failover.controller')} ms if that node is also the controller."
+            )
+        return "".join(f"{line}\n" for line in lines) + "\n"
+
+
+def replace_generated(path: Path, text: str) -> None:
+    pattern = re.compile(r"(<!-- generated by make bench -->\n).*?(<!-- end of generated text -->)", re.DOTALL)
+    page, count = pattern.subn(lambda match: f"{match[1]}\n{text}{match[2]}", path.read_text(encoding="utf-8"))
+    if count != 1:
+        sys.exit(f"{path} must contain exactly one generated block, but contains {count}")
+    path.write_text(page, encoding="utf-8")
+
+
+def main() -> None:
+    report = Report(Path(sys.argv[1]))
+    print(report.markdown(with_charts=False), end="")
+    if len(sys.argv) > 2:
+        root = Path(sys.argv[2])
+        for file, (title, bars) in report.charts().items():
+            (root / "docs/images" / file).write_text(bar_chart(title, bars), encoding="utf-8")
+        replace_generated(root / "docs/benchmarks.md", report.markdown(with_charts=True))
+        replace_generated(root / "README.md", report.summary())
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,76 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using GoQueue.Server.Runtime;
+using GoQueue.Server.Tests.Fixtures;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace GoQueue.Server.Tests.Kafka;
+
+/// <summary>What a share consumer does wrong. One that does everything right is judged in tests/acceptance/kafka.</summary>
+public sealed class ShareGroupTests
+{
+    private const short ShareFetch = 78;
+    private const short ShareAcknowledge = 79;
+    private const short InvalidRecordState = 121;
+    private const short SessionNotFound = 122;
+    private const short InvalidSessionEpoch = 123;
+
+    [Fact]
+    public async Task Only_what_a_consumer_has_can_be_settled_and_in_the_order_of_its_requests()
+    {
+        await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);
+        await node.CreateTopicAsync("orders", partitions: 1);
+        await node.PublishAsync("orders", """{"value":"a"}""");
+        Assert.True(node.Host.Services.GetRequiredService<BrokerPorts>().Image.TryGetTopic("orders", out Metadata.Topics.TopicImage? topic));
+        using KafkaWire client = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
+
+        Assert.Equal(SessionNotFound, ErrorOf(await AcknowledgeAsync(epoch: 1, offset: 0)));
+        byte[] fetched = (await AskAsync(ShareFetch, 0, static body =>
+        {
+            KafkaWire.Int32(body, 10_000); // how long to wait
+            KafkaWire.Int32(body, 1);
+            KafkaWire.Int32(body, 1 << 20);
+            KafkaWire.Int32(body, 10); // messages
+            KafkaWire.Int32(body, 10);
+        }, offset: null))!;
+        Assert.Equal(0, ErrorOf(fetched));
+        Assert.Equal([0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 1, 0], fetched[^23..]); // offsets 0 to 0 for the first time, and nothing behind it
+
+        Assert.Equal(InvalidSessionEpoch, ErrorOf(await AcknowledgeAsync(epoch: 7, offset: 0)));
+        Assert.Equal(InvalidRecordState, PartitionErrorOf(await AcknowledgeAsync(epoch: 1, offset: 5)));
+        Assert.Equal(0, PartitionErrorOf(await AcknowledgeAsync(epoch: 2, offset: 0)));
+        Assert.Equal(InvalidRecordState, PartitionErrorOf(await AcknowledgeAsync(epoch: 3, offset: 0)));
+        Assert.Equal(0, (await node.SendAsync("GET", "/v1/groups/workers")).Json.GetProperty("partitions")[0].GetProperty("lag").GetInt64());
+
+        Task<byte[]?> AcknowledgeAsync(int epoch, long offset) => AskAsync(ShareAcknowledge, epoch, static _ => { }, offset);
+
+        Task<byte[]?> AskAsync(short key, int epoch, Action<ArrayBufferWriter<byte>> limits, long? offset) => client.AskAsync(key, 1, body =>
+        {
+            body.Write<byte>([0, 8, .. "workers"u8, 3, .. "m1"u8]);
+            KafkaWire.Int32(body, epoch);
+            limits(body);
+            body.Write<byte>([2, .. topic.Id.Value.ToByteArray(bigEndian: true), 2]);
+            KafkaWire.Int32(body, 0); // the partition
+            body.Write<byte>([offset is null ? (byte)1 : (byte)2]);
+            if (offset is { } acknowledged)
+            {
+                for (int i = 0; i < 2; i++) // from and to
+                {
+                    KafkaWire.Int32(body, 0);
+                    KafkaWire.Int32(body, (int)acknowledged);
+                }
+
+                body.Write<byte>([2, 1, 0]); // done
+            }
+
+            body.Write<byte>([0, 0]);
+            body.Write<byte>(key == ShareFetch ? [1, 0] : [0]);
+        });
+    }
+
+    /// <summary>Behind the end of the header and the pause.</summary>
+    private static short ErrorOf(byte[]? answer) => BinaryPrimitives.ReadInt16BigEndian(answer.AsSpan(5));
+
+    /// <summary>Behind the error and its text come a topic with its id, and a partition with its number.</summary>
+    private static short PartitionErrorOf(byte[]? answer) => BinaryPrimitives.ReadInt16BigEndian(answer.AsSpan(5 + 2 + 1 + 1 + 16 + 1 + 4));
+}
